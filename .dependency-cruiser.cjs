@@ -93,7 +93,7 @@ const MAY_IMPORT = {
   cluster: ['replication', ...fromCommands],
   sentinel: fromCommands,
   app: ['modules/index.ts', 'modules/loaders.ts', 'replication', 'cluster', 'sentinel', ...fromApp],
-  doctor: ['web/contract', 'cluster', ...fromApp],
+  doctor: ['cluster', ...fromApp],
   transfer: ['modules/loaders.ts', 'cluster', ...fromApp],
   web: ['doctor', 'transfer', 'cluster', ...fromApp],
   library: ['web', 'cluster', 'sentinel', ...fromApp],
@@ -272,7 +272,13 @@ module.exports = {
         'The page and the contract are compiled for the browser. Packages give only their types.',
       severity: 'error',
       from: { path: '^src/web/(page|contract)/' },
-      to: { pathNot: ['^src/web/(page|contract)/', 'node_modules/(msgpackr|pickleparser|uplot)/'] },
+      to: {
+        pathNot: [
+          '^src/web/(page|contract)/',
+          '^src/doctor/report.ts$',
+          'node_modules/(msgpackr|pickleparser|uplot)/',
+        ],
+      },
     },
     {
       name: 'web-page-is-not-imported',

@@ -156,7 +156,7 @@ function withoutEffect(names: readonly string[]): string | undefined {
 function adviceOfAccess(values: DirectiveValues, isDefaultBind: boolean): string | undefined {
   const addresses = publicAddresses(values);
   if (addresses.length === 0) return undefined;
-  if (!values['protected-mode']) return OPEN_ACCESS.join(' ');
+  if (!values['protected-mode']) return `${OPEN_ACCESS} Set requirepass, or bind 127.0.0.1.`;
   // Only warn if the addresses were set explicitly, which shows that remote clients are expected.
   if (isDefaultBind) return undefined;
   return (

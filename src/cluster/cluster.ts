@@ -17,7 +17,12 @@ import { onDemand } from '../platform/on-demand.js';
 import { Args } from '../resp/args.js';
 import { ReplyError } from '../resp/reply-error.js';
 import type { TimerHandle } from '../server/api/clock.js';
-import type { ClusterAdmin, ClusterApi, LinkDirection } from '../server/api/cluster/cluster.js';
+import type {
+  ClusterAdmin,
+  ClusterApi,
+  ClusterProblem,
+  LinkDirection,
+} from '../server/api/cluster/cluster.js';
 import type { Peer } from '../server/clients/peers.js';
 import { StreamTransport } from '../server/clients/stream-transport.js';
 import type { Transport } from '../server/clients/transport.js';
@@ -303,6 +308,10 @@ export class Cluster implements ClusterApi, ServerPart {
 
   explain(): string[] {
     return this.explainer.sentences();
+  }
+
+  problems(): ClusterProblem[] {
+    return this.explainer.problems();
   }
 
   publish(channel: Uint8Array, message: Uint8Array, kind: 'channel' | 'shard'): void {

@@ -5,6 +5,8 @@
  */
 
 import { SLOT_COUNT } from '../keyspace/key-slot.js';
+import type { ClusterProblem, ClusterProblemKind } from '../server/api/cluster/cluster.js';
+import type { Problem } from '../text/problem.js';
 import { type Header, MessageFlag } from './bus/packet.js';
 import { FLAG_NAMES, nodeFacts } from './node-line.js';
 import type { NodesStore } from './nodes-store.js';
@@ -14,7 +16,6 @@ import {
   type Member,
   nodeProblem,
   openSlotsProblem,
-  type Problem,
   quorumProblem,
   replicaProblem,
   slotsText,
@@ -44,9 +45,9 @@ export class Explainer {
 
   sentences(): string[] {
     const { isUp, nodes, size } = this.view;
-    const members = Array.from(nodes.values(), (node) => this.member(node));
-    const findings = [...this.ofCluster(members), ...this.ofSlots()];
-    for (const member of members) findings.push(...this.ofNode(member, members));
+    const findings = this.problems().map(({ cure, description }) =>
+      `${description} ${cure}`.trim(),
+    );
     const nothing = isUp
       ? 'No problems were found.'
       : 'This master has just started, or was partitioned. It waits up to 5 seconds to hear from the other nodes.';
@@ -56,26 +57,39 @@ export class Explainer {
     ];
   }
 
-  private *ofCluster(members: readonly Member[]): Generator<string> {
-    yield* sentenceOf(quorumProblem(members));
-    if (this.store.failure !== undefined) {
-      yield `This node can't write its cluster-config-file (${this.store.failure}), so it cannot vote. Check the disk and the directory's permissions.`;
-    }
-    yield* sentenceOf(coverageProblem(members));
+  problems(): ClusterProblem[] {
+    const members = Array.from(this.view.nodes.values(), (node) => this.member(node));
+    const problems = [...this.ofCluster(members), ...this.ofSlots()];
+    for (const member of members) problems.push(...this.ofNode(member, members));
+    return problems;
   }
 
-  private *ofSlots(): Generator<string> {
+  private *ofCluster(members: readonly Member[]): Generator<ClusterProblem> {
+    yield* ofKind('no-quorum', quorumProblem(members));
+    if (this.store.failure !== undefined) {
+      yield* ofKind('config-unwritable', [
+        `This node can't write its cluster-config-file (${this.store.failure}), so it cannot vote.`,
+        "Check the disk and the directory's permissions.",
+      ]);
+    }
+    yield* ofKind('slots-uncovered', coverageProblem(members));
+  }
+
+  private *ofSlots(): Generator<ClusterProblem> {
     const { disputed, facts, myself, slots } = this.view;
     if (!myself.isMaster) return;
     if (disputed.length > 0) {
-      yield `This node does not serve ${slotsText(toSlots(disputed))}: another master has a claim with the same config epoch, and this node can't save a new one. Repair its disk, or send CLUSTER BUMPEPOCH to the other master.`;
+      yield* ofKind('slots-disputed', [
+        `This node does not serve ${slotsText(toSlots(disputed))}: another master has a claim with the same config epoch, and this node can't save a new one.`,
+        'Repair its disk, or send CLUSTER BUMPEPOCH to the other master.',
+      ]);
     }
     for (const [way, open] of [
       ['to', slots.migrating],
       ['from', slots.importing],
     ] as const) {
       for (const [other, moving] of byNode(open.keys(), (slot) => open.get(slot))) {
-        yield* sentenceOf(openSlotsProblem(moving, way, this.name(other)));
+        yield* ofKind('slots-open', openSlotsProblem(moving, way, this.name(other)));
       }
     }
     const isExpected = (slot: number) =>
@@ -84,39 +98,57 @@ export class Explainer {
     for (let slot = 0; slot < SLOT_COUNT; slot++)
       if (facts.keysIn(slot) > 0 && !isExpected(slot)) foreign.push(slot);
     if (foreign.length > 0) {
-      yield `This node has unreachable keys in ${slotsText(foreign)}, which it does not own. Run ${FIX} with --cluster-search-multiple-owners.`;
+      yield* ofKind('keys-unreachable', [
+        `This node has unreachable keys in ${slotsText(foreign)}, which it does not own.`,
+        `Run ${FIX} with --cluster-search-multiple-owners.`,
+      ]);
     }
   }
 
-  private *ofNode(member: Member, members: readonly Member[]): Generator<string> {
+  private *ofNode(member: Member, members: readonly Member[]): Generator<ClusterProblem> {
     const node = this.view.nodes.get(member.id)!;
     const problem = nodeProblem(member, members, this.state.failures.countReports(node));
-    if (problem !== undefined) return yield* sentenceOf(problem);
+    if (problem !== undefined) return yield* ofKind('node-down', problem);
     const { name } = member;
     const { isUp, slots } = this.view;
     if (this.state.failures.countReports(node) > 0) {
       const reporters = Array.from(node.reports.keys(), (other) => this.name(other)).join(', ');
-      yield `${name} answers this node, but not ${reporters}. Check the network between them.`;
+      yield* ofKind('node-suspected', [
+        `${name} answers this node, but not ${reporters}.`,
+        'Check the network between them.',
+      ]);
     }
     const unprotected = replicaProblem(member, members);
-    if (unprotected !== undefined) yield unprotected;
+    if (unprotected !== undefined) yield* ofKind('no-replica', [unprotected, '']);
     const said = this.lastHeaders.get(node);
     const saysDiverged = said?.isRespd && (said.messageFlags & MessageFlag.Diverged) !== 0;
     if (node === this.view.myself ? this.view.facts.isDiverged : saysDiverged) {
-      yield `${name} has diverged from its master: it could not apply a command. It ranks last in an election until it has resynchronized. Its log and INFO replication name the command.`;
+      yield* ofKind('replica-diverged', [
+        `${name} has diverged from its master: it could not apply a command. It ranks last in an election until it has resynchronized.`,
+        'Its log and INFO replication name the command.',
+      ]);
     }
     if (said === undefined) return;
     if (said.isClusterOk !== isUp) {
-      yield `${name} last said that the cluster is ${isUp ? 'down' : 'up'}. Send it CLUSTER NODES to see its view.`;
+      yield* ofKind('states-differ', [
+        `${name} last said that the cluster is ${isUp ? 'down' : 'up'}.`,
+        'Send it CLUSTER NODES to see its view.',
+      ]);
     }
     if (said.master !== '' || isSameMap(said.slots, node.slots)) return;
     for (const [owner, claimed] of byNode(slotsIn(said.slots), (slot) => slots.owners[slot])) {
       if (owner === node) continue;
-      yield `${name} claims ${slotsText(claimed)} under epoch ${said.configEpoch}, and ${this.name(owner)} under epoch ${owner.configEpoch}. The greater epoch wins; if the conflict persists, send CLUSTER BUMPEPOCH to the node that has the data.`;
+      yield* ofKind('claims-conflict', [
+        `${name} claims ${slotsText(claimed)} under epoch ${said.configEpoch}, and ${this.name(owner)} under epoch ${owner.configEpoch}.`,
+        'The greater epoch wins; if the conflict persists, send CLUSTER BUMPEPOCH to the node that has the data.',
+      ]);
     }
     const dropped = slotsIn(node.slots).filter((slot) => !hasSlot(said.slots, slot));
     if (dropped.length > 0) {
-      yield `This node redirects clients for ${slotsText(dropped)} to ${name}, which has given up that claim. Run ${FIX}.`;
+      yield* ofKind('claim-dropped', [
+        `This node redirects clients for ${slotsText(dropped)} to ${name}, which has given up that claim.`,
+        `Run ${FIX}.`,
+      ]);
     }
   }
 
@@ -138,8 +170,8 @@ export class Explainer {
   }
 }
 
-function sentenceOf(problem: Problem | undefined): string[] {
-  return problem === undefined ? [] : [problem.join(' ')];
+function ofKind(kind: ClusterProblemKind, problem: Problem | undefined): ClusterProblem[] {
+  return problem === undefined ? [] : [{ kind, description: problem[0], cure: problem[1] }];
 }
 
 function byNode(

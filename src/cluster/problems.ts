@@ -4,6 +4,7 @@
  */
 import { SLOT_COUNT } from '../keyspace/key-slot.js';
 import { toRanges } from '../server/api/cluster/slot-moves.js';
+import type { Problem } from '../text/problem.js';
 import { slotsBetween } from './nodes-table.js';
 
 export interface Member {
@@ -16,8 +17,6 @@ export interface Member {
   readonly masterId: string | undefined;
   readonly slots: readonly number[];
 }
-
-export type Problem = readonly [problem: string, cure: string];
 
 const SHOWN_RANGES = 8;
 export const FIX = 'redis-cli --cluster fix';
@@ -91,7 +90,10 @@ export function nodeProblem(
 function failureProblem(node: Member, all: readonly Member[]): Problem {
   const failed = `${node.name} has failed.`;
   if (!hasSlots(node))
-    return [`${failed} It has no slots.`, `Restart it, or send CLUSTER FORGET ${node.id}.`];
+    return [
+      `${failed} It has no slots.`,
+      `Restart it, or send CLUSTER FORGET ${node.id} to all other nodes.`,
+    ];
   const slots = slotsText(node.slots);
   const successor = replicasOf(node, all).find(isWorking);
   if (successor === undefined)

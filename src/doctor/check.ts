@@ -1,6 +1,8 @@
 /** The form of a check: a pure function of the readings, which yields what it finds at one node. */
-import type { Finding, Severity } from '../web/contract/doctor.js';
-import type { Reading } from './reading.js';
+
+import type { Problem } from '../text/problem.js';
+import type { Failure, Reading } from './reading.js';
+import type { Finding, Severity } from './report.js';
 
 export type Found = Pick<Finding, 'severity' | 'message' | 'cure' | 'figures'> & {
   /** By default the node that is checked. */
@@ -13,13 +15,13 @@ export interface Check {
   readonly on: Reading['role'] | 'server' | 'cluster' | 'any';
   /** In the folder `docs`. */
   readonly page: string;
-  /** @throws Unread */
-  find(node: Reading, all: readonly Reading[]): Iterable<Found>;
+  /** @param failures the nodes that could not be read @throws Unread */
+  find(node: Reading, all: readonly Reading[], failures: readonly Failure[]): Iterable<Found>;
 }
 
 export function found(
   severity: Severity,
-  [message, cure]: readonly [message: string, cure: string],
+  [message, cure]: Problem,
   figures: Found['figures'] = {},
   node?: string,
 ): Found {
@@ -30,6 +32,12 @@ export function found(
 export function warningIf(isProblem: boolean): Severity {
   return isProblem ? 'warning' : 'notice';
 }
+
+/** Ends a cure whose CONFIG SET must outlast a restart. */
+export const KEEP_SETTING = 'Make the same change in the configuration file.';
+/** Ends the cure of a finding that comes from a counter of INFO. */
+export const RESET_COUNT =
+  '`CONFIG RESETSTAT` clears this finding, and all other counters of INFO.';
 
 export const MB = 1024 ** 2;
 export const HOUR_SECONDS = 3600;

@@ -2,7 +2,7 @@
  * The doctor: runs all checks on what read-node.ts has read. It has no I/O and no clock, and knows
  * only what a client can see, so it also examines Redis and Valkey.
  */
-import type { DoctorReport, Finding, Severity, Skipped } from '../web/contract/doctor.js';
+
 import type { Check, Found } from './check.js';
 import { ACCESS } from './checks/access.js';
 import { CLUSTER } from './checks/cluster.js';
@@ -13,6 +13,7 @@ import { MEMORY } from './checks/memory.js';
 import { REPLICATION } from './checks/replication.js';
 import { SENTINEL } from './checks/sentinel.js';
 import { type Failure, Reading, Unread } from './reading.js';
+import type { DoctorReport, Finding, Severity, Skipped } from './report.js';
 
 const CHECKS = [DISK, MEMORY, CLUSTER, SENTINEL, REPLICATION, LOAD, ACCESS].flat();
 export const CHECK_IDS: readonly string[] = [
@@ -28,23 +29,21 @@ export function examine(
   const report = new Report();
   const nodes = results.filter((result) => result instanceof Reading);
   const isWanted = ({ id }: { id: string }) => !ignored.includes(id);
-  for (const failure of results) {
-    if (failure instanceof Reading) continue;
-    const { address: node, reason } = failure;
-    const known = FAILURES.filter(isWanted).find(({ applies }) => applies(failure));
-    if (known === undefined) report.skip(node, reason);
-    else
-      report.add(known, node, {
-        severity: 'critical',
-        message: reason,
-        cure: known.cure,
-        figures: {},
-      });
+  const failures = results.filter((result): result is Failure => !(result instanceof Reading));
+  for (const failure of failures) {
+    const explanations = FAILURES.filter(isWanted).flatMap((check) => {
+      const found = check.explain(failure);
+      return found ? [{ check, found }] : [];
+    });
+    const [known] = explanations;
+    if (known === undefined) report.skip(failure.address, failure.reason);
+    else report.add(known.check, failure.address, known.found);
   }
   for (const check of CHECKS.filter(isWanted)) {
     for (const node of subjectsOf(check, nodes)) {
       try {
-        for (const found of check.find(node, nodes)) report.add(check, node.address, found);
+        for (const found of check.find(node, nodes, failures))
+          report.add(check, node.address, found);
       } catch (error) {
         if (!(error instanceof Unread)) throw error;
         report.skip(node.address, error.message, check.id);

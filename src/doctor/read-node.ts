@@ -7,7 +7,7 @@ export type Send = (...args: Argument[]) => Promise<Reply>;
 /** They are named because `*` would also fetch the passwords. */
 const DIRECTIVES = (
   'bind http-bind http-port min-replicas-to-write port protected-mode ' +
-  'replica-refuse-empty-master save tls-auth-clients tls-port'
+  'replica-refuse-empty-master save tls-auth-clients tls-port tls-replication'
 ).split(' ');
 const FUNCTIONS_MAX_BYTES = 4 * 1024 * 1024;
 
@@ -26,7 +26,7 @@ export async function readNode(
   };
   const reads = [read('ACL GETUSER default')];
   if (node.role === 'sentinel') {
-    await Promise.all([...reads, read('SENTINEL MASTERS')]);
+    await Promise.all([...reads, read('SENTINEL MYID'), read('SENTINEL MASTERS')]);
     for (const { name = '' } of itemsOf(node.replies.get('SENTINEL MASTERS')).map(fieldsOf))
       for (const kind of ['REPLICAS', 'SENTINELS'])
         reads.push(read(`SENTINEL ${kind} ${name}`, send('SENTINEL', kind, name)));
@@ -44,7 +44,7 @@ function* requestsFor(node: Reading, comparesNodes: boolean): Generator<string> 
   yield* ['PING', 'SLOWLOG GET 128'];
   if (node.isRespd) yield 'INFO limits';
   if (node.isInCluster) yield* ['CLUSTER INFO', 'CLUSTER NODES'];
-  if (node.isInCluster && node.isRespd) yield 'CLUSTER EXPLAIN';
+  if (node.isInCluster && node.isRespd) yield 'CLUSTER EXPLAIN PROBLEMS';
   const hasPeers =
     node.isInCluster || node.role === 'replica' || node.number('connected_slaves') > 0;
   if (comparesNodes && hasPeers) yield 'ACL LIST';

@@ -6,6 +6,7 @@ import { type NodeEntry, parseNodes } from '../cluster/nodes-table.js';
 import type { Member } from '../cluster/problems.js';
 import { isAtLeast } from '../platform/version.js';
 import type { Reply } from '../server/network/link.js';
+import { addressText } from '../text/host-port.js';
 import { type InfoFields, infoField, infoParts, parseInfo } from '../text/info-text.js';
 
 /** Its message says which command is missing, and why. */
@@ -15,14 +16,20 @@ export class Unread extends Error {}
 export interface Failure {
   readonly address: string;
   readonly reason: string;
-  /** Whether the user has named its address, and nothing answers there. */
-  readonly isUnreachable?: boolean;
+  /**
+   * Unset if the fault may be the doctor's own, such as its login or its TLS options.
+   * `absent`: the connection fails. `frozen`: it is accepted, but no reply comes.
+   */
+  readonly state?: 'absent' | 'frozen' | 'certificate-expired';
+  /** `named` is the node whose address the user has given. */
+  readonly role?: 'named' | 'master' | 'other';
 }
 
 export type Fields = Readonly<Record<string, string | undefined>>;
 
 /** A master as one Sentinel sees it. */
 export interface Group {
+  readonly name: string;
   readonly master: Fields;
   readonly replicas: readonly Fields[];
   readonly sentinels: readonly Fields[];
@@ -35,6 +42,8 @@ export class Reading {
   certificate: { readonly fromMs: number; readonly toMs: number } | undefined = undefined;
   private readonly info: InfoFields;
   private table: (Member & NodeEntry)[] | undefined = undefined;
+  private suspected: string[] | undefined = undefined;
+  private monitored: Group[] | undefined = undefined;
 
   constructor(
     readonly address: string,
@@ -116,14 +125,25 @@ export class Reading {
     return line ? parseNodes(line[0])[0] : undefined;
   }
 
+  /** The IDs of the cluster's nodes that do not answer this one, without parsing the others. */
+  get suspects(): string[] {
+    this.suspected ??= Array.from(
+      String(this.reply('CLUSTER NODES')).matchAll(/^(\S+) \S+ \S*,fail\??[ ,]/gm),
+      ([, id]) => id!,
+    );
+    return this.suspected;
+  }
+
   /** The masters that this Sentinel monitors. */
   get groups(): Group[] {
     const list = (request: string) => itemsOf(this.reply(`SENTINEL ${request}`)).map(fieldsOf);
-    return list('MASTERS').map((master) => ({
+    this.monitored ??= list('MASTERS').map((master) => ({
+      name: master['name'] ?? '',
       master,
       replicas: list(`REPLICAS ${master['name']}`),
       sentinels: list(`SENTINELS ${master['name']}`),
     }));
+    return this.monitored;
   }
 }
 
@@ -137,13 +157,4 @@ export function fieldsOf(reply: Reply): Fields {
   return Object.fromEntries(
     items.flatMap((name, i) => (i % 2 === 0 ? [[name, items[i + 1]]] : [])),
   );
-}
-
-/** Whether a Sentinel regards an instance as down. */
-export function isSdown({ flags = '' }: Fields): boolean {
-  return flags.includes('s_down');
-}
-
-export function addressText(host = '', port: number | string = 0): string {
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }

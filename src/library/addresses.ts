@@ -1,6 +1,7 @@
 /** The ports and the URL of a listening server, as `RespdServer` reports them. */
 import type { Server } from '../app/server.js';
 import { reachableAt } from '../server/network/listeners.js';
+import { bracketed } from '../text/host-port.js';
 import type { HttpPort } from '../web/http-port.js';
 import type { RespdServer } from './server-types.js';
 
@@ -27,7 +28,5 @@ function urlOf(server: Server): string {
 }
 
 export function urlHost(bind: readonly string[]): string {
-  const host = reachableAt(bind);
-  // The pattern of `isIPv6` takes milliseconds to compile.
-  return host.includes(':') ? `[${host}]` : host;
+  return bracketed(reachableAt(bind));
 }

@@ -22,6 +22,7 @@ import { ClientGate } from '../server/api/client.js';
 import { WEB_LIBRARY } from '../server/api/emulation.js';
 import type { Client } from '../server/clients/client.js';
 import { type Argument, CommandError, Link, type Reply, replyOf } from '../server/network/link.js';
+import { addressText } from '../text/host-port.js';
 import type { NodeStatus } from './contract/status.js';
 import type { KeyLocation } from './contract/values.js';
 import { HttpError } from './http.js';
@@ -197,7 +198,7 @@ export class Connections {
     // This node's own ports are in its configuration, not in its entry of the view.
     const facts = nodeFacts(this.server.cluster!.state.view, node);
     const { host, port } = dialTarget(this.server, facts, prefersTls(this.server, facts));
-    return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+    return addressText(host, port);
   }
 
   close(): void {

@@ -13,6 +13,7 @@ import type { Server as HttpListener, IncomingMessage, ServerResponse } from 'no
 import type { AddressInfo } from 'node:net';
 import type { Server } from '../app/server.js';
 import { CommandError } from '../server/network/link.js';
+import { bracketed } from '../text/host-port.js';
 import type { ErrorReply } from './contract/common.js';
 import { History } from './history.js';
 import {
@@ -195,5 +196,5 @@ function isRead({ method }: IncomingMessage): boolean {
 function urlHost(hosts: readonly string[]): string {
   const host = (hosts[0] ?? '').replace(/^-/, '');
   if (host === '*') return '0.0.0.0';
-  return host.includes(':') ? `[${host}]` : host;
+  return bracketed(host);
 }

@@ -1,4 +1,4 @@
-/** Causes each finding of replicas, Sentinels and clusters, on respd and on Redis 8.8. */
+/** Replicas, Sentinels and clusters that get worse step by step, on respd and on Redis 8.8. cures/ has more. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -7,8 +7,6 @@ import { freePort } from '../support/ports.js';
 import { expectHealthy, finding, report } from './harness.js';
 
 onBoth((servers) => {
-  const ofRespd = test.runIf(servers.kind === 'respd');
-
   test('a replica that stops answering, and a master that ends', async () => {
     const master = await servers.start('min-replicas-to-write 1');
     expect((await finding(master, 'critical replicas-refuse')).figures).toEqual({
@@ -48,24 +46,6 @@ onBoth((servers) => {
     await finding(master, 'warning no-persistence');
     await master.text('CONFIG SET maxmemory 50mb maxmemory-policy allkeys-lru');
     await expectHealthy(master, 2);
-  });
-
-  test('a replica that lacks a command', async () => {
-    const master = await servers.start();
-    const replica = await servers.replicaOf(master, 'rename-command LPUSH ""');
-    // A full sync would repair a respd replica before the doctor looks.
-    await master.text('CONFIG SET repl-diskless-sync yes repl-diskless-sync-delay 3600');
-    await master.text('LPUSH list a');
-    expect((await finding(master, 'warning replica-diverged')).node).toBe(replica.address);
-  });
-
-  ofRespd('a master that restarts empty', async () => {
-    const master = await servers.start();
-    await master.text('SET k v');
-    const replica = await servers.replicaOf(master, 'replica-refuse-empty-master history');
-    await master.close();
-    await master.run();
-    await finding(replica, 'critical master-lost-data');
   });
 
   test('repeated full syncs', async () => {

@@ -1,4 +1,4 @@
-/** The command, and the deployments that must have no warning. The long files cause each finding. */
+/** The command, and the deployments that must have no warning. The long files cause each finding, and follow its cure. */
 
 import { once } from 'node:events';
 import { mkdirSync, readFileSync } from 'node:fs';
@@ -13,6 +13,7 @@ import { freePort } from '../support/ports.js';
 import { text } from '../support/resp-client.js';
 import { spawnSync } from '../support/run-sync.js';
 import { TcpProcess } from '../support/tcp-process.js';
+import { CLUSTER, SERVERS } from './cures/index.js';
 import { doctor, expectHealthy, finding, report } from './harness.js';
 
 const opened = new Opened();
@@ -58,7 +59,7 @@ test('a failed save is critical, with its cure', async () => {
   const { status, text } = await doctor(server);
   expect(status).toBe(2);
   expect(text).toMatch(/^CRITICAL: 1 critical problem, 1 warning/);
-  expect(text).toContain('Then send BGSAVE.\n  See docs/persistence.md#when-the-disk-fails');
+  expect(text).toContain('Then send `BGSAVE`.\n  See docs/persistence.md#when-the-disk-fails');
   expect((await doctor(server, '--ignore', 'disk-refuses')).status).toBe(1);
   await server.send('CONFIG', 'SET', 'save', '');
 });
@@ -154,15 +155,13 @@ test.each([['--scan'], ['PING'], ['--ignore', 'nothing'], ['--ignore'], ['-p', '
   },
 );
 
-test('the manual lists each check, and a test causes it', () => {
+test('the manual lists each check, and a test follows its cure', () => {
   expect(
     read('docs/doctor.md')
       .split('## Permissions')[0]
       .match(/(?<=^\| `)[a-z][a-z-]+(?=` \|)/gm)
       .sort(),
   ).toEqual(CHECK_IDS.toSorted());
-  const tests = ['doctor.test', 'server.long', 'deployments.long'].map((name) =>
-    read(`test/doctor/${name}.ts`),
-  );
-  expect(CHECK_IDS.filter((id) => !tests.join().includes(` ${id}'`))).toEqual([]);
+  const followed = [...SERVERS, ...CLUSTER].map(({ finding }) => finding.split(' ')[1]);
+  expect([...new Set(followed)].sort()).toEqual(CHECK_IDS.toSorted());
 });

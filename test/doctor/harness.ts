@@ -1,8 +1,9 @@
 /** Runs `respd doctor` in this process. */
 import { PassThrough } from 'node:stream';
+import { generate } from 'selfsigned';
 import { expect } from 'vitest';
 import { runDoctor } from '../../src/cli/doctor/run-doctor.js';
-import type { DoctorReport } from '../../src/web/contract/doctor.js';
+import type { DoctorReport } from '../../src/doctor/report.js';
 
 type Target = { port: number };
 
@@ -38,4 +39,18 @@ export async function expectHealthy(target: Target, nodes: number, ...args: stri
   const found = await report(target, '--ignore', 'slow-commands', ...args);
   expect(found.findings.filter(({ severity }) => severity !== 'notice')).toEqual([]);
   expect(found).toMatchObject({ status: 'ok', skipped: [], nodes: { length: nodes } });
+}
+
+/** A self-signed certificate for localhost with its key, valid between two days from today. */
+export async function certificate(from: number, to: number): Promise<string> {
+  const [notBeforeDate, notAfterDate] = [from, to].map(
+    (days) => new Date(Date.now() + days * 86_400_000),
+  );
+  const made = await generate([{ name: 'commonName', value: 'localhost' }], {
+    keyType: 'ec',
+    algorithm: 'sha256',
+    notBeforeDate,
+    notAfterDate,
+  });
+  return `${made.cert}\n${made.private}`;
 }

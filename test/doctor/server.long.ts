@@ -1,21 +1,15 @@
-/** Causes each finding of a single server, on respd and on Redis 8.8. */
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { connect } from 'node:net';
+/** Where the findings of a single server begin and end, on respd and on Redis 8.8. cures/ has the others. */
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { generate } from 'selfsigned';
 import { expect, test } from 'vitest';
-import { examine } from '../../src/doctor/examine.js';
-import { readNode } from '../../src/doctor/read-node.js';
-import { Link } from '../../src/server/network/link.js';
 import { onBoth, repeat } from '../scenarios/servers.js';
 import { freePort } from '../support/ports.js';
 import { text } from '../support/resp-client.js';
 import { ServerProcess } from '../support/server-process.js';
 import { programOf } from '../support/tcp-process.js';
-import { expectHealthy, finding, report } from './harness.js';
+import { certificate, doctor, expectHealthy, finding, report } from './harness.js';
 
 const VALUE = 'v'.repeat(10_000);
-const DAY_MS = 86_400_000;
 
 onBoth((servers) => {
   const { opened } = servers;
@@ -30,21 +24,6 @@ onBoth((servers) => {
     await server.text('CONFIG SET stop-writes-on-bgsave-error no');
     await finding(server, 'warning save-failed');
     expect((await report(server)).status).toBe('warning');
-  });
-
-  test('a save that is two days old, with the time in INFO moved forward', async () => {
-    const server = await servers.start('save 60 100');
-    await server.text('SET k v');
-    const link = opened.keep(new Link(connect(server.port, '127.0.0.1')));
-    const later = (await link.text('INFO')).replace(
-      /(?<=server_time_usec:)\d+/,
-      `${(Date.now() + 2 * DAY_MS) * 1000}`,
-    );
-    const send = async (...args) => (args.join() === 'INFO' ? later : link.command(...args));
-    expect(examine([await readNode('', send, false)]).findings[0]).toMatchObject({
-      id: 'save-old',
-      figures: { changes: 1 },
-    });
   });
 
   test('an AOF that cannot be written', async () => {
@@ -66,44 +45,6 @@ onBoth((servers) => {
     client.send('SET', 'k', VALUE.repeat(20)).catch(() => {});
     expect((await finding({ port }, 'critical disk-refuses')).message).toContain('AOF');
     await finding({ port }, 'warning aof-unhealthy');
-  });
-
-  ofRespd('an AOF that has been moved', async () => {
-    const server = await servers.start('appendonly yes');
-    renameSync(join(server.dir, 'appendonlydir'), join(server.dir, 'moved'));
-    await server.text('SET k v');
-    expect((await finding(server, 'warning aof-unhealthy')).figures).toEqual({ state: 'replaced' });
-  });
-
-  ofRespd('an AOF with a wrong byte, until it is rewritten', async () => {
-    const server = await servers.start('appendonly yes');
-    await server.text('SET k value');
-    await server.close();
-    const incr = join(server.dir, 'appendonlydir/appendonly.aof.1.incr.aof');
-    writeFileSync(incr, readFileSync(incr, 'latin1').replace('value', 'valuf'), 'latin1');
-    await server.run();
-    await finding(server, 'warning aof-suspect');
-    await server.text('BGREWRITEAOF');
-    await expect.poll(() => server.text('INFO persistence')).toContain('aof_suspect_files:0');
-    await expectHealthy(server, 1);
-  });
-
-  test('a load', async () => {
-    const server = await servers.start(
-      'key-load-delay 1000',
-      'loading-process-events-interval-bytes 1024',
-    );
-    await server.text('DEBUG POPULATE 60000');
-    await server.text('SAVE');
-    await server.close();
-    server.run().catch(() => {});
-    await finding(server, 'critical loading');
-  });
-
-  test('a script that does not end', async () => {
-    const server = await servers.start('busy-reply-threshold 10');
-    server.client.send('EVAL', 'while true do end', 0).catch(() => {});
-    await finding(server, 'critical busy');
   });
 
   test('a store that fills up, and then becomes a cache', async () => {
@@ -138,37 +79,6 @@ onBoth((servers) => {
     await expectHealthy({ port }, 1);
   });
 
-  test('more maxmemory than there is memory', async () => {
-    await finding(await servers.start('maxmemory 100000gb'), 'warning maxmemory-too-high');
-  });
-
-  test('fragmentation', async () => {
-    const server = await servers.start();
-    await server.text('DEBUG POPULATE 500000 key 400');
-    await server.client.send(
-      'EVAL',
-      "for i = 0, 499999 do if i % 8 > 0 then redis.call('DEL', 'key:' .. i) end end",
-      0,
-    );
-    await finding(server, 'warning fragmentation');
-  });
-
-  test('a client with a large request', async () => {
-    const server = await servers.start('maxmemory 100mb');
-    server.client.stream.write(`*2\r\n$4\r\nECHO\r\n$40000001\r\n${VALUE.repeat(4000)}`);
-    await finding(server, 'warning client-buffers');
-  });
-
-  test('KEYS on many keys', async () => {
-    const server = await servers.start();
-    await server.text('DEBUG POPULATE 1000000');
-    await server.text('SLOWLOG RESET');
-    await repeat(server, 10, () => ['keys', '*secret*']);
-    const found = await finding(server, 'warning slow-commands');
-    expect(found).toMatchObject({ figures: { command: 'KEYS', count: 10 } });
-    expect(JSON.stringify(found)).not.toContain('secret');
-  });
-
   test('rejected connections', async () => {
     const server = await servers.start('maxclients 1');
     for (let i = 0; i < 20; i++)
@@ -196,30 +106,38 @@ onBoth((servers) => {
     await expectHealthy(server, 1, '--user', 'admin', '-a', 'pw');
   });
 
+  async function startWithTls(from: number, to: number) {
+    const file = join(opened.folder(), 'server.pem');
+    writeFileSync(file, await certificate(from, to));
+    const port = await freePort();
+    const files = ['cert', 'key'].map((name) => `tls-${name}-file ${file}`);
+    const plain = await servers.start(`tls-port ${port}`, ...files, 'tls-auth-clients no');
+    return { file, plain, port };
+  }
+
   test.each([
     [-87, 3, 'warning certificate'],
     [-90, -1, 'critical certificate'],
     [-1, 3, undefined],
   ])('a certificate from day %i to day %i', async (from, to, wanted) => {
-    const [notBeforeDate, notAfterDate] = [from, to].map(
-      (days) => new Date(Date.now() + days * DAY_MS),
-    );
-    const made = await generate(undefined, {
-      keyType: 'ec',
-      algorithm: 'sha256',
-      notBeforeDate,
-      notAfterDate,
-    });
-    const file = join(opened.folder(), 'server.pem');
-    writeFileSync(file, `${made.cert}\n${made.private}`);
-    const port = await freePort();
-    await servers.start(
-      `tls-port ${port}`,
-      `tls-cert-file ${file}`,
-      `tls-key-file ${file}`,
-      'tls-auth-clients no',
-    );
-    if (wanted) await finding({ port }, wanted, '--tls', '--insecure');
-    else await expectHealthy({ port }, 1, '--tls', '--insecure');
+    const tls = await startWithTls(from, to);
+    if (wanted) await finding(tls, wanted, '--tls', '--insecure');
+    else await expectHealthy(tls, 1, '--tls', '--insecure');
+  });
+
+  test("the doctor's own TLS options are no problem of the server", async () => {
+    const { file, plain, port } = await startWithTls(-1, 90);
+    await plain.text(`CONFIG SET tls-ca-cert-file ${file} tls-auth-clients yes`);
+    for (const [target, args, hint] of [
+      [{ port }, [], 'Add --tls'],
+      [{ port }, ['--tls'], 'Check --cacert'],
+      [{ port }, ['--tls', '--insecure'], '--cert and --key'],
+      [{ port }, ['--cacert', `${file}.missing`], 'No such file'],
+      [plain, ['--tls', '-t', '3'], 'Leave out --tls'],
+    ] as const)
+      expect(await doctor(target, ...args)).toEqual({
+        status: 3,
+        text: expect.stringContaining(hint),
+      });
   });
 });

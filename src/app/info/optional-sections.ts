@@ -45,14 +45,15 @@ export const hotKeysSection: InfoSection = {
   },
 };
 
-/** The limits besides `maxmemory`. It reads files, so it is shown only on request. */
+/** What the doctor needs, such as the limits besides `maxmemory`. It reads files, so it is shown only on request. */
 export const limitsSection: InfoSection = {
   name: 'limits',
   shown: 'asked',
-  write(out, { heap, pauses }): void {
+  write(out, { config, heap, pauses }): void {
     const { usableBytes } = machineMemory();
     out.add('usable_memory', Number.isFinite(usableBytes) ? usableBytes : 0);
     out.add('js_heap_full', heap.writeRefusal === undefined ? 0 : 1);
     out.add('clients_paused', pauses.has('client') ? 1 : 0);
+    out.add('masterauth_set', config.values.masterauth ? 1 : 0);
   },
 };

@@ -75,5 +75,5 @@ function addressOptions(arg: string): string[] {
   if (/^\w+:\/\//.test(arg)) return ['-u', arg];
   const address = arg.startsWith('-') ? undefined : parseAddress(arg);
   if (address) return ['-h', address.host || '127.0.0.1', '-p', String(address.port)];
-  throw new UsageError(`"${arg}" is no option, URL or HOST:PORT. See respd doctor --help.`);
+  throw new UsageError(`"${arg}" is not an option, a URL or HOST:PORT. See respd doctor --help.`);
 }

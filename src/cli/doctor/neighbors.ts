@@ -1,18 +1,23 @@
-/** The other nodes that a reading names, apart from those that it reports as down. */
+/**
+ * The other nodes that a reading names. One that is known to be down is left out, unless other readings
+ * disagree: another server may have its address by now, and must not get the login.
+ */
 import type { Address } from '../../cluster/nodes-table.js';
-import { nodeProblem } from '../../cluster/problems.js';
-import { type Fields, isSdown, type Reading, Unread } from '../../doctor/reading.js';
+import { hasSlots, type Member, nodeProblem } from '../../cluster/problems.js';
+import { type Fields, type Reading, Unread } from '../../doctor/reading.js';
+import { isDownForAll, isRefusing } from '../../doctor/sentinel-views.js';
 
 export interface Neighbor extends Address {
   /** Its cluster, run or replication ID. Behind NAT or a tunnel, another server may have its address. */
   readonly id: string | undefined;
-  readonly isSentinel: boolean;
+  readonly role: 'master' | 'sentinel' | 'other';
 }
 
-export function neighborsOf(node: Reading): Neighbor[] {
+/** @param all the nodes that have been read so far */
+export function neighborsOf(node: Reading, all: readonly Reading[]): Neighbor[] {
   try {
-    if (node.role === 'sentinel') return ofSentinel(node);
-    return node.isInCluster ? ofCluster(node) : ofReplication(node);
+    if (node.role === 'sentinel') return ofSentinel(node, all);
+    return node.isInCluster ? ofCluster(node, all) : ofReplication(node);
   } catch (error) {
     // The checks that need the same command report its refusal.
     if (error instanceof Unread) return [];
@@ -27,19 +32,34 @@ export function isNeighbor(node: Reading, { id }: Neighbor): boolean {
   return ['run_id', 'master_replid', 'master_replid2'].some((name) => node.text(name) === id);
 }
 
-function ofCluster({ members }: Reading): Neighbor[] {
+function ofCluster({ members, suspects }: Reading, all: readonly Reading[]): Neighbor[] {
+  const isReachedBy = (view: Reading, id: string) =>
+    view.has('CLUSTER NODES') &&
+    String(view.reply('CLUSTER NODES')).includes(id) &&
+    !view.suspects.includes(id);
+  // A node that is cut off marks all others as PFAIL, and none as FAIL.
+  const isDisputed = ({ flags, id }: Member) =>
+    flags.includes('fail?') || (suspects.includes(id) && all.some((view) => isReachedBy(view, id)));
   return members
-    .filter((member) => !member.flags.includes('myself') && !nodeProblem(member, members))
-    .map(({ host, id, port }) => ({ host, port, id, isSentinel: false }));
+    .filter(({ flags }) => !flags.includes('myself'))
+    .filter((member) => !nodeProblem(member, members) || isDisputed(member))
+    .map((member) => {
+      const { host, id, port } = member;
+      return { host, port, id, role: hasSlots(member) ? 'master' : 'other' };
+    });
 }
 
-function ofSentinel({ groups }: Reading): Neighbor[] {
-  const working = (all: readonly Fields[]) => all.filter((one) => !isSdown(one));
-  return groups.flatMap(({ master, replicas, sentinels }) => [
-    ...working([master, ...replicas]).map((one) => neighbor(one, one['runid'])),
-    // A Sentinel's ID is not in its INFO.
-    ...working(sentinels).map((one) => neighbor(one, undefined, true)),
-  ]);
+function ofSentinel({ groups }: Reading, all: readonly Reading[]): Neighbor[] {
+  return groups.flatMap(({ master, name, replicas, sentinels }) => {
+    const answering = (nodes: readonly Fields[]) =>
+      nodes.filter((seen) => !isDownForAll(seen, name, all) || isRefusing(seen));
+    return [
+      ...answering([master]).map((one) => neighbor(one, one['runid'], 'master')),
+      ...answering(replicas).map((one) => neighbor(one, one['runid'], 'other')),
+      // A Sentinel's ID is not in its INFO.
+      ...answering(sentinels).map((one) => neighbor(one, undefined, 'sentinel')),
+    ];
+  });
 }
 
 function ofReplication(node: Reading): Neighbor[] {
@@ -47,15 +67,19 @@ function ofReplication(node: Reading): Neighbor[] {
     .lines('replication', 'slave')
     .filter(({ port, state }) => state === 'online' && port !== '0');
   const history = node.text('master_replid');
-  const replicas = others.map((one) => neighbor(one, history));
+  const replicas = others.map((one) => neighbor(one, history, 'other'));
   if (node.role === 'master') return replicas;
   const master = { ip: node.text('master_host'), port: node.text('master_port') };
   return [
-    neighbor(master, node.text('master_link_status') === 'up' ? history : undefined),
+    neighbor(master, node.text('master_link_status') === 'up' ? history : undefined, 'master'),
     ...replicas,
   ];
 }
 
-function neighbor({ ip = '', port }: Fields, id: string | undefined, isSentinel = false): Neighbor {
-  return { host: ip, port: Number(port), id, isSentinel };
+function neighbor(
+  { ip = '', port }: Fields,
+  id: string | undefined,
+  role: Neighbor['role'],
+): Neighbor {
+  return { host: ip, port: Number(port), id, role };
 }

@@ -2,13 +2,15 @@
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { readNode } from '../../doctor/read-node.js';
-import { addressText, type Failure, Reading } from '../../doctor/reading.js';
+import { type Failure, Reading } from '../../doctor/reading.js';
 import { clearTimeout, setTimeout } from '../../platform/timers.js';
 import { isLocal } from '../../server/clients/access-advice.js';
 import { CommandError, Link } from '../../server/network/link.js';
+import { addressText } from '../../text/host-port.js';
 import type { ClientOptions } from '../client/client-options.js';
 import { dial, handshakeOf, reportOf, shakeHands } from '../client/connection.js';
 import type { DoctorOptions } from './doctor-options.js';
+import { explainFailure } from './failed-connection.js';
 import { isNeighbor, type Neighbor, neighborsOf } from './neighbors.js';
 
 const AT_ONCE = 32;
@@ -19,14 +21,16 @@ export async function readNodes({
   sentinelLogin,
 }: DoctorOptions): Promise<(Reading | Failure)[]> {
   const first = await visit({ ...client, ...sentinelLogin }, !isSingle);
-  if (isSingle || !(first instanceof Reading)) return [first];
+  if (!(first instanceof Reading)) return [{ ...first, role: 'named' }];
+  if (isSingle) return [first];
   const results: (Reading | Failure)[] = [first];
   /** Addresses, and run IDs: one server may have several addresses. */
   const seen = new Set([first.address, first.text('run_id')]);
   const isNew = (name: string | undefined) => !seen.has(name) && Boolean(seen.add(name));
   const waiting: Neighbor[] = [];
   const follow = (node: Reading, ownHost: string) => {
-    for (const neighbor of neighborsOf(node)) {
+    const all = results.filter((result) => result instanceof Reading);
+    for (const neighbor of neighborsOf(node, all)) {
       const host = isLocal(neighbor.host) && !isLocal(ownHost) ? ownHost : neighbor.host;
       if (isNew(addressText(host, neighbor.port))) waiting.push({ ...neighbor, host });
     }
@@ -36,12 +40,12 @@ export async function readNodes({
   follow(first, client.host);
   while (waiting.length > 0) {
     const batch = waiting.splice(0, AT_ONCE);
-    const visits = batch.map(({ host, isSentinel, port }) =>
-      visit({ ...client, ...(isSentinel && sentinelLogin), host, port, path: '' }, true),
+    const visits = batch.map(({ host, port, role }) =>
+      visit({ ...client, ...(role === 'sentinel' && sentinelLogin), host, port, path: '' }, true),
     );
     for (const [i, node] of (await Promise.all(visits)).entries()) {
-      // Other nodes reach it, so the fault may be in the doctor's own network.
-      if (!(node instanceof Reading)) results.push({ ...node, isUnreachable: false });
+      if (!(node instanceof Reading))
+        results.push({ ...node, role: batch[i]!.role === 'master' ? 'master' : 'other' });
       else if (!isNeighbor(node, batch[i]!))
         results.push({ address: node.address, reason: 'Another server answers at this address.' });
       else if (isNew(node.text('run_id') ?? `at ${node.address}`)) {
@@ -49,6 +53,8 @@ export async function readNodes({
         if (isTree) follow(node, batch[i]!.host);
       }
     }
+    // The other nodes may reach one that the first regards as down.
+    if (!isTree && waiting.length === 0) follow(first, client.host);
   }
   return results;
 }
@@ -57,13 +63,18 @@ async function visit(options: ClientOptions, comparesNodes: boolean): Promise<Re
   const { connectTimeoutMs, host, path, port } = options;
   const address = path || addressText(host, port);
   let opened: Link | undefined;
-  const timer = setTimeout(
-    () => opened?.close(`No answer within ${connectTimeoutMs / 1000} s`),
-    connectTimeoutMs,
-  );
+  const attempt = { isConnected: false, hasTimedOut: false };
+  const noAnswer = `No answer within ${connectTimeoutMs / 1000} s`;
+  const timer = setTimeout(() => {
+    attempt.hasTimedOut = true;
+    opened?.close(noAnswer);
+  }, connectTimeoutMs);
   try {
     const { link, socket } = await dial(options, (socket) => {
       opened = new Link(socket);
+      socket.once('connect', () => {
+        attempt.isConnected = true;
+      });
       return { link: opened, socket };
     });
     await shakeHands(link, handshakeOf(options)).catch((error: Error) => {
@@ -75,11 +86,11 @@ async function visit(options: ClientOptions, comparesNodes: boolean): Promise<Re
     return node;
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
-    return {
-      address,
-      reason: reportOf(error).replace(/^Error: /, ''),
-      isUnreachable: error.code === 'CLOSED',
-    };
+    clearTimeout(timer);
+    const isSilent = attempt.isConnected && attempt.hasTimedOut;
+    const reason = isSilent ? noAnswer : reportOf(error).replace(/^Error: /, '');
+    if (error.code !== 'CLOSED') return { address, reason };
+    return { address, ...(await explainFailure(options, { ...attempt, reason })) };
   } finally {
     clearTimeout(timer);
     opened?.close();

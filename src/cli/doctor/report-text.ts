@@ -1,5 +1,5 @@
 /** The doctor's report as text. Its first line is a summary, which is all that some monitors show. */
-import type { DoctorReport, Finding } from '../../web/contract/doctor.js';
+import type { DoctorReport, Finding } from '../../doctor/report.js';
 
 export function reportText({ findings, nodes, skipped, status }: DoctorReport): string {
   const counts = (['critical', 'warning', 'notice'] as const)
@@ -24,7 +24,7 @@ export function reportText({ findings, nodes, skipped, status }: DoctorReport): 
   if (nodes.length > 0 && skipped.some(({ checks }) => checks.length === 0))
     lines.push(
       '',
-      'Other nodes get the same options, and may need -a, --tls or --sni. --single leaves them out.',
+      'The doctor uses the same options for all nodes. --single leaves out the other nodes.',
     );
   // Names come from the server, and must not control the terminal.
   return lines.map((line) => `${line.replace(/\p{Cc}/gu, '?')}\n`).join('');

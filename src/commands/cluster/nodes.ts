@@ -57,12 +57,17 @@ const explain: CommandSpec = {
   onlyIn: 'respd',
   group: 'cluster',
   complexity: 'O(N) for N nodes.',
-  arity: 2,
+  arity: -2,
   flags: ['stale'],
+  args: '[PROBLEMS]',
   tips: ['nondeterministic_output'],
-  reply: { arrayOf: 'bulk' },
+  reply: { oneOf: [{ arrayOf: 'bulk' }, { arrayOf: { arrayOf: 'bulk' } }] },
   run(call: Call) {
-    call.reply.bulkTexts(clusterOf(call).explain());
+    const { reply } = call;
+    if (option(call, ['problems']) === undefined) return reply.bulkTexts(clusterOf(call).explain());
+    const problems = clusterOf(call).problems();
+    reply.array(problems.length);
+    for (const { cure, description, kind } of problems) reply.bulkTexts([kind, description, cure]);
   },
 };
 

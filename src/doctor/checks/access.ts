@@ -3,25 +3,34 @@
 import { parseAddress } from '../../cluster/nodes-table.js';
 import { isLocal, OPEN_ACCESS, publicAddresses } from '../../server/clients/access-advice.js';
 import type { Reply } from '../../server/network/link.js';
-import { type Check, DAY_SECONDS, durationText, found, warningIf } from '../check.js';
+import { type Check, DAY_SECONDS, durationText, found, KEEP_SETTING, warningIf } from '../check.js';
 import { fieldsOf, itemsOf, type Reading, Unread } from '../reading.js';
 
 const EXPIRY_SECONDS = 14 * DAY_SECONDS;
 /** A short-lived certificate is usually renewed before this share of its life is left. */
 const EXPIRY_SHARE = 0.2;
+const CERTIFICATE_FILES: Record<string, string> = {
+  server: 'tls-cert-file',
+  client: 'tls-client-cert-file',
+  ca: 'tls-ca-cert-file',
+};
 const SHOWN_NAMES = 8;
 /** The rules that some servers list and others imply. */
 const IMPLIED_RULE = /^((skip-)?sanitize-payload|resetchannels|alldbs)$/;
+
+export const CERTIFICATE = { id: 'certificate', page: 'operations.md#renewing-tls-certificates' };
 
 export const ACCESS: readonly Check[] = [
   {
     id: 'no-password',
     on: 'server',
-    page: 'security.md#what-listens-where',
+    page: 'security.md#setting-a-password-on-running-servers',
     *find(node) {
       const addresses = unprotectedAddresses(node);
       if (addresses.length > 0 && isDefaultUserOpen(node))
-        yield found('warning', OPEN_ACCESS, { addresses: addresses.join(' ') });
+        yield found('warning', [OPEN_ACCESS, passwordSteps(node)], {
+          addresses: addresses.join(' '),
+        });
     },
   },
   {
@@ -34,20 +43,56 @@ export const ACCESS: readonly Check[] = [
       if (isLocal(host) || node.certificate || !isDefaultUserOpen(node)) return;
       const message =
         'This Sentinel needs no password: anyone who can connect can redirect its clients.';
-      yield found('warning', [message, 'Set requirepass on all Sentinels.'], { addresses: host });
+      const cure =
+        'First send every Sentinel `SENTINEL CONFIG SET sentinel-user default` and `SENTINEL CONFIG SET sentinel-pass PASSWORD`, and let their clients log in as the user default with that password. ' +
+        'Then send every Sentinel `ACL SETUSER default resetpass >PASSWORD` and `SENTINEL FLUSHCONFIG`.';
+      yield found('warning', [message, cure], { addresses: host });
     },
   },
   {
-    id: 'certificate',
+    id: 'no-masterauth',
+    on: 'server',
+    page: 'security.md#setting-a-password-on-running-servers',
+    *find(node, all) {
+      // Other servers show whether masterauth is set only by giving the password away.
+      if (!node.isRespd || node.text('master_link_status') === 'down') return;
+      if (node.role === 'master' && !failsOver(node, all)) return;
+      const needsLogin = (peer: Reading) =>
+        peer.text('master_replid') === node.text('master_replid') &&
+        peer.role !== node.role &&
+        !isDefaultUserOpen(peer);
+      const other = all.find(needsLogin);
+      if (other === undefined || node.field('INFO limits', 'masterauth_set') !== '0') return;
+      // A certificate can take the place of a password.
+      if (node.config('tls-replication') === 'yes') return;
+      const effect =
+        node.role === 'replica'
+          ? 'Replication will end at the next reconnect.'
+          : 'After a failover, this node could not become its replica.';
+      yield found(
+        'warning',
+        [
+          `This ${node.role} has no masterauth, but ${other.address} requires a login. ${effect}`,
+          `Send \`CONFIG SET masterauth PASSWORD\`, and set masteruser if the password is not that of the user default. ${KEEP_SETTING}`,
+        ],
+        { other: other.address },
+      );
+    },
+  },
+  {
+    ...CERTIFICATE,
     on: 'any',
-    page: 'operations.md#renewing-tls-certificates',
     *find(node) {
       const { fromMs = 0, toMs = Number.POSITIVE_INFINITY } = node.certificate ?? {};
       const leafSeconds = Math.min(EXPIRY_SECONDS, (EXPIRY_SHARE * (toMs - fromMs)) / 1000);
       for (const [role, seconds] of secondsLeft(node)) {
         if (seconds > (role === 'ca' ? EXPIRY_SECONDS : leafSeconds)) continue;
         const state = seconds > 0 ? `expires in ${durationText(seconds)}` : 'has expired';
-        const cure = `Replace the file${node.isRespd ? '' : ', and reload it with CONFIG SET tls-cert-file'}.`;
+        const reload =
+          node.role === 'sentinel'
+            ? 'restart this Sentinel'
+            : `load it with \`CONFIG SET ${CERTIFICATE_FILES[role]} FILE\``;
+        const cure = `Replace the certificate on disk, and ${reload}.`;
         // A bundle of authorities often has an old one that nobody needs.
         const ofExpired = role === 'ca' ? 'notice' : 'critical';
         yield found(
@@ -79,13 +124,10 @@ export const ACCESS: readonly Check[] = [
         return [name, kept.sort().join(' ')];
       });
       if (difference === undefined) return;
-      const failsOver = node.isInCluster || all.some(({ role }) => role === 'sentinel');
       const message = `These users differ from those of ${difference.other}: ${difference.names}.`;
-      yield found(
-        warningIf(failsOver),
-        [message, 'Users are not replicated. Compare ACL LIST, and send ACL SETUSER to each node.'],
-        difference,
-      );
+      const cure =
+        'Users are not replicated. Decide which node has the right rules in `ACL LIST`, and send the other nodes `ACL SETUSER NAME reset RULES`. Delete a user that is not needed with ACL DELUSER. Make the same change in the ACL file or the configuration file.';
+      yield found(warningIf(failsOver(node, all)), [message, cure], difference);
     },
   },
   {
@@ -99,10 +141,34 @@ export const ACCESS: readonly Check[] = [
       });
       if (difference === undefined) return;
       const message = `These function libraries differ from those of ${difference.other}: ${difference.names}.`;
-      yield found('warning', [message, 'Send FUNCTION LOAD REPLACE to each master.'], difference);
+      const cure =
+        'Decide which master has the right code in `FUNCTION LIST WITHCODE`, and send the other masters `FUNCTION LOAD REPLACE CODE`.';
+      yield found('warning', [message, cure], difference);
     },
   },
 ];
+
+/**
+ * While the default user needs no password, it accepts any that comes with its name. So everyone can
+ * be given the password before it is required, and no reconnect fails in between.
+ */
+function passwordSteps(node: Reading): string {
+  const clients = 'let all clients log in as the user default with a new password';
+  const require = '`CONFIG SET requirepass PASSWORD`';
+  const hasPeers =
+    node.isInCluster || node.role === 'replica' || node.text('repl_backlog_active') === '1';
+  if (!hasPeers) return `First ${clients}. Then send ${require}. ${KEEP_SETTING}`;
+  return (
+    `First ${clients}. ` +
+    'Send `CONFIG SET masteruser default` and `CONFIG SET masterauth PASSWORD` to every master and replica that has no masteruser. ' +
+    'If there are Sentinels, send each `SENTINEL SET NAME auth-user default auth-pass PASSWORD`. ' +
+    `Only then send ${require} to every master and replica. Make the same changes in their configuration files.`
+  );
+}
+
+function failsOver(node: Reading, all: readonly Reading[]): boolean {
+  return node.isInCluster || all.some(({ role }) => role === 'sentinel');
+}
 
 /** Where other hosts can connect, as far as `protected-mode` and client certificates allow. */
 function unprotectedAddresses(node: Reading): string[] {

@@ -9,50 +9,96 @@ import {
   replicaProblem,
   replicasOf,
 } from '../../cluster/problems.js';
+import type { ClusterProblemKind } from '../../server/api/cluster/cluster.js';
 import { humanBytes } from '../../text/memory-units.js';
-import type { Severity } from '../../web/contract/doctor.js';
-import { type Check, found, MB, warningIf } from '../check.js';
-import { itemsOf } from '../reading.js';
+import type { Problem } from '../../text/problem.js';
+import { type Check, found, KEEP_SETTING, MB, warningIf } from '../check.js';
+import {
+  addReplica,
+  coverageCure,
+  downCure,
+  fillEmptyMasters,
+  manager,
+  target,
+} from '../cluster-cures.js';
+import { itemsOf, type Reading } from '../reading.js';
+import type { Severity } from '../report.js';
 import { sameHost } from './replication.js';
 
 const TROUBLE = 'cluster.md#troubleshooting';
 const FAILOVER = 'cluster.md#failover';
 const RESHARDING = 'cluster.md#resharding';
-const ADD_REPLICA =
-  'Restart its replica, or add one with `respd cli --cluster add-node NEW EXISTING --cluster-slave`.';
 /** The largest master is uneven if it has this many times what the smallest has. */
 const UNEVEN_RATIO = 1.5;
 const UNEVEN_BYTES = 32 * MB;
 
-/** The lines of CLUSTER EXPLAIN that need a node's inner state. The last kinds pass during a failover. */
-const EXPLAINED: readonly [RegExp, Severity][] = [
-  [/^This node does not serve /, 'critical'],
-  [/^This node (can't write|has unreachable keys)/, 'warning'],
-  [/ answers this node, but not | under epoch |given up that claim/, 'notice'],
-];
+/** The problems that only a node's inner state shows. The notices also occur during a failover. */
+const EXPLAINED: Partial<Record<ClusterProblemKind, { severity: Severity; fix?: string }>> = {
+  'slots-disputed': { severity: 'critical' },
+  'config-unwritable': { severity: 'warning' },
+  'keys-unreachable': { severity: 'warning', fix: ' --cluster-search-multiple-owners' },
+  'claims-conflict': { severity: 'notice' },
+  'claim-dropped': { severity: 'notice', fix: '' },
+  'node-suspected': { severity: 'notice' },
+};
 
 export const CLUSTER: readonly Check[] = [
   {
     id: 'slots-uncovered',
     on: 'cluster',
     page: TROUBLE,
-    *find({ members }) {
-      const problem = coverageProblem(members);
+    *find(node) {
+      const { members } = node;
+      const [problem] = coverageProblem(members) ?? [];
       const assigned = members.reduce((sum, { slots }) => sum + slots.length, 0);
-      if (problem) yield found('critical', problem, { assigned });
+      if (problem) yield found('critical', [problem, coverageCure(node)], { assigned });
+    },
+  },
+  {
+    id: 'cut-off',
+    on: 'server',
+    page: TROUBLE,
+    *find(node, all) {
+      if (!node.isInCluster) return;
+      const isolated = isIsolated(node, all);
+      const missed = node.suspects.flatMap((id) => readingOf(id, all) ?? []);
+      const others = isolated
+        ? accusersOf(node, all)
+        : missed.filter((one) => !isIsolated(one, all));
+      if (others.length === 0) return;
+      const nodes = others.map(({ address }) => address).join(', ');
+      const message = isolated
+        ? `This node answers the doctor, but most others regard it as down: ${nodes}.`
+        : `This node regards nodes as down that answer the doctor: ${nodes}.`;
+      const cure =
+        'If a node has just been started, wait. Otherwise check that the network lets them connect to the bus ports of each other, which `CLUSTER NODES` shows after the @.';
+      yield found('warning', [message, cure], { nodes });
     },
   },
   {
     id: 'node-down',
     on: 'cluster',
     page: FAILOVER,
-    *find({ members }) {
-      for (const member of members) {
-        const problem = nodeProblem(member, members);
-        const otherwise = member.flags.includes('handshake') ? 'notice' : 'warning';
-        const figures = { id: member.id, slots: member.slots.length };
-        if (problem)
-          yield found(hasSlots(member) ? 'critical' : otherwise, problem, figures, member.name);
+    *find(first, all) {
+      const reported = new Set<string>();
+      // The first node may have forgotten one that the others still have.
+      const knowsMore = (view: Reading) =>
+        view.has('CLUSTER NODES') && view.suspects.some((id) => !reported.has(id));
+      for (const view of all) {
+        if (view !== first && !knowsMore(view)) continue;
+        for (const member of view.members) {
+          const problem = nodeProblem(member, view.members);
+          if (problem === undefined || reported.has(member.id)) continue;
+          reported.add(member.id);
+          if (!isWorking(member) && readingOf(member.id, all)) continue;
+          const otherwise = member.flags.includes('handshake') ? 'notice' : 'warning';
+          yield found(
+            hasSlots(member) ? 'critical' : otherwise,
+            [problem[0], downCure(member, view) ?? problem[1]],
+            { id: member.id, slots: member.slots.length },
+            member.name,
+          );
+        }
       }
     },
   },
@@ -68,11 +114,7 @@ export const CLUSTER: readonly Check[] = [
       );
       const [node] = down;
       if (node === undefined) return;
-      const members = node.has('CLUSTER NODES') ? node.members : undefined;
-      const [why, cure] = (members && (quorumProblem(members) ?? coverageProblem(members))) ?? [
-        '',
-        'Restart or replace the masters that CLUSTER NODES shows as failed there.',
-      ];
+      const [why, cure] = whyDown(node);
       const message = `${down.length} of ${all.length} nodes refuse commands with CLUSTERDOWN. ${why}`;
       yield found('critical', [message.trim(), cure], { nodes: down.length }, node.address);
     },
@@ -82,10 +124,12 @@ export const CLUSTER: readonly Check[] = [
     on: 'server',
     page: TROUBLE,
     *find(node) {
-      for (const line of itemsOf(node.reply('CLUSTER EXPLAIN')).map(String)) {
-        const severity = EXPLAINED.find(([pattern]) => pattern.test(line))?.[1];
-        const end = line.lastIndexOf('. ') + 1;
-        if (severity) yield found(severity, [line.slice(0, end), line.slice(end + 1)]);
+      for (const problem of itemsOf(node.reply('CLUSTER EXPLAIN PROBLEMS'))) {
+        const [kind, description = '', cure = ''] = itemsOf(problem).map(String);
+        const { fix, severity } = EXPLAINED[kind as ClusterProblemKind] ?? {};
+        if (severity === undefined) continue;
+        const run = fix === undefined ? cure : `Run ${manager(`fix ${target(node)}${fix}`)}.`;
+        yield found(severity, [description, run], { kind: kind! });
       }
     },
   },
@@ -93,13 +137,15 @@ export const CLUSTER: readonly Check[] = [
     id: 'slots-open',
     on: 'master',
     page: RESHARDING,
-    *find({ myself }) {
+    *find(node) {
+      const { myself } = node;
+      const cure = `If no resharding is running, run ${manager(`fix ${target(node)}`)}.`;
       for (const [way, slots = []] of [
         ['to', myself?.migrating],
         ['from', myself?.importing],
       ] as const)
         if (slots.length > 0)
-          yield found('notice', openSlotsProblem(slots, way, 'another node'), {
+          yield found('notice', [openSlotsProblem(slots, way, 'another node')[0], cure], {
             slots: slots.length,
           });
     },
@@ -108,14 +154,15 @@ export const CLUSTER: readonly Check[] = [
     id: 'no-replica',
     on: 'cluster',
     page: FAILOVER,
-    *find({ members }) {
+    *find(node) {
+      const { members } = node;
       const masters = members.filter(hasSlots);
       if (masters.length > 0 && members.every(({ masterId }) => masterId === undefined))
         yield found(
           'notice',
           [
             'No master has a replica, so none can fail over.',
-            'Add replicas with `respd cli --cluster add-node`.',
+            `For each master, start an empty node, and run ${addReplica(node)}.`,
           ],
           { masters: masters.length },
         );
@@ -124,7 +171,10 @@ export const CLUSTER: readonly Check[] = [
         if (problem)
           yield found(
             'warning',
-            [problem, ADD_REPLICA],
+            [
+              problem,
+              `Start its replica again. To add another, start an empty node, and run ${addReplica(node, master)}.`,
+            ],
             { slots: master.slots.length },
             master.name,
           );
@@ -135,12 +185,14 @@ export const CLUSTER: readonly Check[] = [
     id: 'no-failover',
     on: 'cluster',
     page: FAILOVER,
-    *find({ members }) {
+    *find(node) {
+      const { members } = node;
       const masters = members.filter(hasSlots);
       if (masters.length > 0 && masters.length < 3 && members.some(({ masterId }) => masterId)) {
         const message = 'With fewer than three masters, no majority is left to elect a replica.';
         const severity = warningIf(members.some(({ host }) => host !== masters[0]!.host));
-        yield found(severity, [message, 'Give slots to at least three masters.'], {
+        const cure = `Start empty nodes until there are three masters, and add each with ${manager(`add-node NEW-HOST:PORT ${target(node)}`)}. Then run ${fillEmptyMasters(node)}, and give the new masters replicas.`;
+        yield found(severity, [message, cure], {
           masters: masters.length,
         });
       }
@@ -151,7 +203,10 @@ export const CLUSTER: readonly Check[] = [
         const message = 'All replicas of this master have cluster-replica-no-failover.';
         yield found(
           'warning',
-          [message, 'Set it to no on one of them.'],
+          [
+            message,
+            `Send \`CONFIG SET cluster-replica-no-failover no\` to one of them, such as ${replicas[0]!.name}. ${KEEP_SETTING}`,
+          ],
           { replicas: replicas.length },
           master.name,
         );
@@ -181,7 +236,7 @@ export const CLUSTER: readonly Check[] = [
     page: RESHARDING,
     *find(node) {
       const { members } = node;
-      const cure = `Run \`respd cli --cluster rebalance ${node.address} --cluster-use-empty-masters\`, or make it a replica.`;
+      const cure = `To give it slots, run ${fillEmptyMasters(node)}. To make it a replica instead, send it \`CLUSTER REPLICATE MASTER-ID\`.`;
       for (const member of members.some(hasSlots) ? members : [])
         if (member.flags.includes('master') && !hasSlots(member) && !nodeProblem(member, members))
           yield found(
@@ -196,9 +251,9 @@ export const CLUSTER: readonly Check[] = [
     id: 'slots-uneven',
     on: 'cluster',
     page: RESHARDING,
-    *find({ address, members }) {
+    *find(node) {
       const pair = uneven(
-        members.filter(hasSlots).map(({ name, slots }) => [name, slots.length]),
+        node.members.filter(hasSlots).map(({ name, slots }) => [name, slots.length]),
         1,
       );
       if (pair === undefined) return;
@@ -206,7 +261,10 @@ export const CLUSTER: readonly Check[] = [
       const message = `This master has ${most} slots, and ${smallest} has ${least}.`;
       yield found(
         'notice',
-        [message, `Run \`respd cli --cluster rebalance ${address}\`.`],
+        [
+          message,
+          `If the masters are equally large machines, run ${manager(`rebalance ${target(node)}`)}.`,
+        ],
         { most, least },
         largest,
       );
@@ -231,6 +289,34 @@ export const CLUSTER: readonly Check[] = [
     },
   },
 ];
+
+function readingOf(id: string, all: readonly Reading[]): Reading | undefined {
+  return all.find((node) => node.has('CLUSTER NODES') && node.myself?.id === id);
+}
+
+/** The nodes that regard this one as down. */
+function accusersOf(node: Reading, all: readonly Reading[]): Reading[] {
+  const doubting = all.filter((view) => view.has('CLUSTER NODES') && view.suspects.length > 0);
+  const id = doubting.length > 0 ? node.myself?.id : undefined;
+  return doubting.filter(({ suspects }) => id !== undefined && suspects.includes(id));
+}
+
+function isIsolated(node: Reading, all: readonly Reading[]): boolean {
+  return accusersOf(node, all).length > all.length / 2;
+}
+
+function whyDown(node: Reading): Problem {
+  const members = node.has('CLUSTER NODES') ? node.members : undefined;
+  const [noQuorum] = (members && quorumProblem(members)) ?? [];
+  const [uncovered] = (members && coverageProblem(members)) ?? [];
+  if (noQuorum === undefined && uncovered !== undefined) return [uncovered, coverageCure(node)];
+  const restart = 'Start the failed masters again, or repair the network between the nodes.';
+  if (noQuorum === undefined) return ['', restart];
+  return [
+    noQuorum,
+    `${restart} Only if those masters are lost for good, send one replica of each \`CLUSTER FAILOVER TAKEOVER\`.`,
+  ];
+}
 
 /** The smallest and the largest, if they differ by UNEVEN_RATIO and by more than `tolerance`. */
 function uneven(

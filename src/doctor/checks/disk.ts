@@ -1,8 +1,9 @@
 /** Checks of RDB saves, the AOF and loading. */
-import { type Check, DAY_SECONDS, durationText, found, warningIf } from '../check.js';
+import { type Check, DAY_SECONDS, durationText, found, KEEP_SETTING, warningIf } from '../check.js';
 import type { Reading } from '../reading.js';
 
-const REPAIR = 'Check the free space and the permissions of `dir`. The server log has the cause.';
+const REPAIR =
+  'Check the free space and the permissions of the data directory. The server log has the cause.';
 
 export const DISK: readonly Check[] = [
   {
@@ -19,7 +20,7 @@ export const DISK: readonly Check[] = [
       }
       const ofAof = /AOF file: (.*?)\.?$/.exec(refusal)?.[1];
       const why = ofAof ? `the AOF cannot be written: ${ofAof}` : 'the last save failed';
-      const cure = ofAof ? REPAIR : `${REPAIR} Then send BGSAVE.`;
+      const cure = ofAof ? REPAIR : `${REPAIR} Then send \`BGSAVE\`.`;
       yield found('critical', [`Writes are refused with MISCONF, because ${why}.`, cure], {
         refusal,
       });
@@ -45,7 +46,7 @@ export const DISK: readonly Check[] = [
       const figures = unsaved(node);
       yield found(
         'warning',
-        [`The last save failed. ${unsavedText(figures)}`, `${REPAIR} Then send BGSAVE.`],
+        [`The last save failed. ${unsavedText(figures)}`, `${REPAIR} Then send \`BGSAVE\`.`],
         figures,
       );
     },
@@ -58,7 +59,8 @@ export const DISK: readonly Check[] = [
       const figures = unsaved(node);
       const { ageSeconds, changes } = figures;
       if (node.text('aof_enabled') === '1' || !(ageSeconds > DAY_SECONDS && changes > 0)) return;
-      const points = [...(node.config('save') ?? '').matchAll(/(\d+) (\d+)/g)];
+      const save = node.config('save') ?? '';
+      const points = [...save.matchAll(/(\d+) (\d+)/g)];
       // The first write after a quiet day makes a save due at once.
       const shouldSave = points.some(
         ([, seconds, least]) => ageSeconds > Number(seconds) && changes >= Number(least),
@@ -68,7 +70,7 @@ export const DISK: readonly Check[] = [
       if (!isMeantToSave || (shouldSave && !isStuck)) return;
       const cure = isStuck
         ? 'A save has been running for more than a day. Check the disk.'
-        : 'Send BGSAVE, and add a save point such as `save 3600 1`, or set appendonly yes.';
+        : `Send \`BGSAVE\`. To save every change within an hour from now on, send \`CONFIG SET save "${`${save} 3600 1`.trim()}"\`. ${KEEP_SETTING}`;
       yield found(warningIf(points.length > 0), [unsavedText(figures), cure], figures);
     },
   },
@@ -81,7 +83,7 @@ export const DISK: readonly Check[] = [
       if (!(files > 0)) return;
       const message = 'The AOF differed from its checksums at startup: it is damaged or edited.';
       const cure =
-        'Find the bytes in the server log. Restore a backup, or accept the data with BGREWRITEAOF.';
+        'The server log names the bytes that differ. If the data there is right, or you have corrected it, send `BGREWRITEAOF`. Otherwise restore a backup.';
       yield found('warning', [message, cure], { files });
     },
   },
@@ -96,7 +98,7 @@ export const DISK: readonly Check[] = [
         const message =
           "The AOF's files have been moved or replaced: a restart would not load the latest writes.";
         const cure =
-          'Move the files back, restart to load the new ones, or send BGREWRITEAOF to overwrite those.';
+          'To keep the data that is in memory, move the files back, or send `BGREWRITEAOF`, which overwrites any files that are there now. To load those files instead, and lose what is in memory, restart the server.';
         yield found('warning', [message, cure], { state });
       } else if (state !== 'ok')
         yield found('warning', [`The AOF is ${state}.`, REPAIR], { state });
@@ -104,7 +106,7 @@ export const DISK: readonly Check[] = [
         const failures = node.number('aof_rewrites_consecutive_failures') || 1;
         yield found(
           'warning',
-          ['The last AOF rewrite failed.', `${REPAIR} Then send BGREWRITEAOF.`],
+          ['The last AOF rewrite failed.', `${REPAIR} Then send \`BGREWRITEAOF\`.`],
           { failures },
         );
       }

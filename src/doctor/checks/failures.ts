@@ -1,26 +1,60 @@
 /** The reasons for an unanswered INFO that affect all clients, and not only the doctor. */
+import { type Found, found } from '../check.js';
 import type { Failure } from '../reading.js';
+import { CERTIFICATE } from './access.js';
 import { TOO_MANY_CLIENTS } from './load.js';
 
 interface KnownFailure {
   readonly id: string;
   readonly page: string;
-  readonly cure: string;
-  applies(failure: Failure): boolean;
+  explain(failure: Failure): Found | undefined;
 }
 
 export const FAILURES: readonly KnownFailure[] = [
   {
     id: 'busy',
-    page: 'scripts.md',
-    cure: 'Wait for the script, or send SCRIPT KILL or FUNCTION KILL.',
-    applies: ({ reason }) => /\bBUSY /.test(reason),
+    page: 'scripts.md#atomicity-and-slow-scripts',
+    explain({ reason }) {
+      if (!/\bBUSY /.test(reason)) return undefined;
+      const kill = reason.includes('FUNCTION KILL') ? 'FUNCTION KILL' : 'SCRIPT KILL';
+      return found('critical', [
+        reason,
+        `Wait for the script, or send \`${kill}\`. If the script has written, that is refused. Then only SHUTDOWN NOSAVE ends it, which loses what is neither in an RDB file nor in the AOF.`,
+      ]);
+    },
   },
-  { ...TOO_MANY_CLIENTS, applies: ({ reason }) => reason.includes('max number of clients') },
+  {
+    ...TOO_MANY_CLIENTS,
+    explain({ reason }) {
+      if (!reason.includes('max number of clients')) return undefined;
+      return found('critical', [
+        reason,
+        'Stop a program that holds many connections, or use a connection that is already open. Then run the doctor again.',
+      ]);
+    },
+  },
+  {
+    ...CERTIFICATE,
+    explain({ state }) {
+      if (state !== 'certificate-expired') return undefined;
+      return found('critical', [
+        'The TLS server certificate has expired, so clients that verify it cannot connect.',
+        'Replace the certificate and its key on disk. Then connect with --insecure, and send `CONFIG SET tls-cert-file FILE`.',
+      ]);
+    },
+  },
   {
     id: 'unreachable',
-    page: 'security.md#what-listens-where',
-    cure: 'Check that the server runs, and the address and the TLS options.',
-    applies: ({ isUnreachable }) => isUnreachable === true,
+    page: 'troubleshooting.md#running',
+    explain({ reason, role, state }) {
+      if (state === 'frozen')
+        return found(role === 'other' ? 'warning' : 'critical', [
+          `This ${role === 'master' ? 'master' : 'node'} accepts connections, but is frozen. ${reason}.`,
+          'Look at its process, which may be stopped, swapping, or busy with one long command. `kill -CONT PID` continues a stopped process.',
+        ]);
+      // Other nodes reach a neighbor, so the fault may be in the doctor's own network.
+      if (state !== 'absent' || role !== 'named') return undefined;
+      return found('critical', [reason, 'Start the server, or correct the address.']);
+    },
   },
 ];

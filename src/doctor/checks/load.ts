@@ -2,7 +2,16 @@
  * Checks of slow commands, connections and full syncs. A counter of INFO does not say when it grew,
  * so it alone gives no warning.
  */
-import { type Check, DAY_SECONDS, durationText, found, HOUR_SECONDS, warningIf } from '../check.js';
+import {
+  type Check,
+  DAY_SECONDS,
+  durationText,
+  found,
+  HOUR_SECONDS,
+  KEEP_SETTING,
+  RESET_COUNT,
+  warningIf,
+} from '../check.js';
 import { itemsOf } from '../reading.js';
 
 const RECENT_SECONDS = 15 * 60;
@@ -14,11 +23,7 @@ const BLOCKED_MS = 1000;
 /** Full syncs beyond the first of each replica. */
 const EXTRA_SYNCS = 3;
 
-export const TOO_MANY_CLIENTS = {
-  id: 'connections',
-  page: 'operations.md#many-clients',
-  cure: 'Look for leaked connections in CLIENT LIST, or raise maxclients.',
-};
+export const TOO_MANY_CLIENTS = { id: 'connections', page: 'operations.md#many-clients' };
 
 export const LOAD: readonly Check[] = [
   {
@@ -33,7 +38,7 @@ export const LOAD: readonly Check[] = [
           .map((word) => String(word).toUpperCase());
         const name = HAS_SUBCOMMANDS.test(words[0] ?? '') ? words.join(' ') : String(words[0]);
         // The doctor must not find itself.
-        if (node.replies.has(name)) continue;
+        if ([...node.replies.keys()].some((own) => `${own} `.startsWith(`${name} `))) continue;
         const ms = Math.round(Number(usec) / 1000);
         if (
           node.nowSeconds - Number(time) < RECENT_SECONDS &&
@@ -46,7 +51,8 @@ export const LOAD: readonly Check[] = [
         const totalMs = times.reduce((sum, ms) => sum + ms);
         const often = count === 1 ? 'once' : `${count} times`;
         const message = `${command} has blocked the server ${often} in the last 15 minutes, for ${count > 1 ? 'up to ' : ''}${longestMs} ms.`;
-        const cure = `${command === 'KEYS' ? 'Use SCAN instead. ' : ''}SLOWLOG GET shows the arguments and the client.`;
+        const change = command === 'KEYS' ? 'use SCAN instead' : 'do less work per call';
+        const cure = `\`SLOWLOG GET\` shows the arguments and the client. Change that program to ${change}. Then \`SLOWLOG RESET\` clears this finding.`;
         const isProblem = totalMs >= (command === 'KEYS' ? SLOW_MS : BLOCKED_MS);
         yield found(warningIf(isProblem), [message, cure], { command, count, longestMs, totalMs });
       }
@@ -65,11 +71,30 @@ export const LOAD: readonly Check[] = [
       const isNear = open >= 0.9 * maxclients;
       if (!isNear && !(rejected > 0)) return;
       const message = `Connections: ${open} of maxclients ${maxclients}. Rejected so far, for that limit or by protected mode: ${rejected}.`;
-      yield found(warningIf(isNear), [message, TOO_MANY_CLIENTS.cure], {
+      const raise =
+        node.role === 'sentinel'
+          ? 'raise maxclients in the configuration file, and restart this Sentinel.'
+          : `send \`CONFIG SET maxclients ${2 * maxclients}\`. ${KEEP_SETTING}`;
+      const cure = isNear
+        ? `Look for leaked connections in \`CLIENT LIST\`. If all are needed, ${raise}`
+        : `There is room now. If that was a peak of load that can return, ${raise} ${RESET_COUNT}`;
+      yield found(warningIf(isNear), [message, cure], {
         open,
         maxclients,
         rejected,
       });
+    },
+  },
+  {
+    id: 'clients-dropped',
+    on: 'server',
+    page: 'memory.md#client-output-buffers',
+    *find(node) {
+      const clients = node.number('client_output_buffer_limit_disconnections');
+      if (!(clients > 0)) return;
+      const message = `Clients or replicas that were disconnected at their output buffer limit: ${clients}. A subscriber loses messages when that happens.`;
+      const cure = `The server log names them. Make a subscriber read faster, or give it room for a burst with \`CONFIG SET client-output-buffer-limit "pubsub SIZE SIZE 60"\`. ${KEEP_SETTING} If no message may be lost, use a stream. ${RESET_COUNT}`;
+      yield found('notice', [message, cure], { clients });
     },
   },
   {
@@ -87,8 +112,7 @@ export const LOAD: readonly Check[] = [
       const isSyncing = replicas.some(({ port, state }) => state !== 'online' && port !== '0');
       if (!isOften(isSyncing ? syncs : refused, DAY_SECONDS)) return;
       const message = `There have been ${syncs} full syncs in ${durationText(uptimeSeconds)}, ${refused} of them in place of a partial one. Replicas: ${replicas.length}.`;
-      const cure =
-        'Unless the replicas were restarted, raise repl-backlog-size and the client-output-buffer-limit of replicas.';
+      const cure = `Replicas that were restarted or replaced need no cure. Otherwise send \`CONFIG SET repl-backlog-size SIZE\` and \`CONFIG SET client-output-buffer-limit "replica SIZE SIZE 60"\`, with sizes above the present ones and above what is written during a full sync. ${KEEP_SETTING} ${RESET_COUNT}`;
       yield found(warningIf(isOften(isSyncing ? syncs : refused, HOUR_SECONDS)), [message, cure], {
         syncs,
         refused,

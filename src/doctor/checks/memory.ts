@@ -1,8 +1,8 @@
 /** Checks of `maxmemory`, its policy, and memory that holds no data. */
 import { clientBuffers, fragmentation } from '../../commands/server/memory-doctor.js';
-import { adviceOfLimit } from '../../server/config/advice.js';
-import { humanBytes } from '../../text/memory-units.js';
-import { type Check, found, MB, warningIf } from '../check.js';
+import { adviceOfLimit, fittingMaxmemory } from '../../server/config/advice.js';
+import { formatMemory, humanBytes } from '../../text/memory-units.js';
+import { type Check, found, KEEP_SETTING, MB, RESET_COUNT, warningIf } from '../check.js';
 import type { Reading } from '../reading.js';
 
 const NEAR_SHARE = 0.9;
@@ -12,7 +12,18 @@ const FULL_SHARE = 0.99;
 const EVICTION_MAX_MS = 10_000;
 /** Below this, memory that holds no data is not worth a warning. */
 const MUCH_BYTES = 100 * MB;
-const MAKE_ROOM = 'Raise maxmemory, or delete keys. For a cache, set maxmemory-policy allkeys-lru.';
+/** A machine also holds the operating system and other programs. */
+const MACHINE_SHARE = 0.8;
+/** A replica of a full cache is about as large as its master, and can be slightly larger. */
+const REPLICA_SHARE = 1.1;
+const EVERYWHERE = `Send the same to the replicas. ${KEEP_SETTING}`;
+const RAISE = '`CONFIG SET maxmemory SIZE`, with a size that fits the machine';
+const EVICT_ANY = '`CONFIG SET maxmemory-policy allkeys-lru`';
+const EVICT_NONE = '`CONFIG SET maxmemory-policy noeviction`';
+/** Whether the keys may be lost is a decision, which the doctor cannot make. */
+const MAKE_ROOM =
+  `If any key must not be lost, such as a job in a queue, delete what is no longer needed, or send ${RAISE}. ` +
+  `If every key may be lost, as in a cache, send ${EVICT_ANY} instead. ${EVERYWHERE}`;
 
 export const MEMORY: readonly Check[] = [
   {
@@ -33,11 +44,8 @@ export const MEMORY: readonly Check[] = [
       if (!node.isRespd || node.field('INFO limits', 'js_heap_full') !== '1') return;
       const limitBytes = node.number('js_heap_limit');
       const message = `Writes are refused with OOM: Node's heap of ${humanBytes(limitBytes)} is nearly full.`;
-      yield found(
-        'critical',
-        [message, 'Delete keys, or restart with a larger --max-old-space-size.'],
-        { limitBytes },
-      );
+      const cure = `Delete keys that are no longer needed. To raise the limit instead, send \`SHUTDOWN SAVE\`, and start the server with \`NODE_OPTIONS=--max-old-space-size=${Math.ceil((2 * limitBytes) / MB)}\` in its environment, if the machine has that many MB.`;
+      yield found('critical', [message, cure], { limitBytes });
     },
   },
   {
@@ -59,10 +67,38 @@ export const MEMORY: readonly Check[] = [
       if (!policyOf(node).startsWith('volatile') || shareOf(node) === 0 || expires >= keys / 100)
         return;
       const message = `${policyOf(node)} evicts only keys with a TTL, and ${expires} of ${keys} have one. ${usageText(node)}.`;
-      const cure = 'Give the keys a TTL, or set maxmemory-policy allkeys-lru.';
+      const cure =
+        `If this is a store or a queue, send ${EVICT_NONE}, and raise maxmemory before it is reached. ` +
+        `If every key may be lost, as in a cache, send ${EVICT_ANY} instead. ${EVERYWHERE} ` +
+        'If the server is both, keep the policy, and give the cached keys a TTL.';
       // A few large keys with a TTL may be a cache that works.
       const isProblem = expires === 0 && shareOf(node) >= 0.5;
       yield found(warningIf(isProblem), [message, cure], { ...usage(node), keys, expires });
+    },
+  },
+  {
+    id: 'keys-evicted',
+    on: 'master',
+    page: 'memory.md#eviction',
+    *find(node) {
+      const keys = node.number('evicted_keys');
+      if (!(keys > 0) || node.text('aof_enabled') !== '1') return;
+      const message = `This server keeps an AOF, but has evicted keys: ${keys}. A restart does not bring them back.`;
+      const cure = `A cache needs no cure. If any key must not be lost, send ${EVICT_NONE} and ${RAISE}. ${EVERYWHERE} ${RESET_COUNT}`;
+      yield found('notice', [message, cure], { keys });
+    },
+  },
+  {
+    id: 'replica-too-small',
+    on: 'replica',
+    page: 'memory.md#eviction',
+    *find(node) {
+      const evicts = policyOf(node) !== 'noeviction';
+      if (!(shareOf(node) > (evicts ? REPLICA_SHARE : 1))) return;
+      const effect = evicts ? 'evict keys at once' : 'refuse writes';
+      const message = `${usageText(node)}. After a failover, this replica would ${effect}.`;
+      const cure = `Send ${RAISE}, and is at least that of the master. ${KEEP_SETTING}`;
+      yield found('warning', [message, cure], usage(node));
     },
   },
   {
@@ -74,9 +110,18 @@ export const MEMORY: readonly Check[] = [
       const totalBytes = node.number('total_system_memory') || Number.POSITIVE_INFINITY;
       const usableBytes =
         (node.isRespd && Number(node.field('INFO limits', 'usable_memory'))) || totalBytes;
-      const advice = adviceOfLimit(maxmemory, { totalBytes, usableBytes }, node.isRespd);
-      const isProblem = maxmemory > 0 || node.number('used_memory_rss') >= NEAR_SHARE * usableBytes;
-      if (advice) yield found(warningIf(isProblem), advice, { maxmemory, usableBytes });
+      const figures = { maxmemory, usableBytes };
+      const cure = limitCure(node, fittingMaxmemory(usableBytes));
+      // A server that swaps has more data than resident memory.
+      const takenBytes = Math.max(node.number('used_memory_rss'), node.number('used_memory'));
+      const [problem] = adviceOfLimit(maxmemory, { totalBytes, usableBytes }, node.isRespd) ?? [];
+      if (problem !== undefined) {
+        const isProblem = maxmemory > 0 || takenBytes >= NEAR_SHARE * usableBytes;
+        yield found(warningIf(isProblem), [problem, cure], figures);
+      } else if (maxmemory === 0 && takenBytes >= MACHINE_SHARE * usableBytes) {
+        const message = `The server takes ${humanBytes(takenBytes)} of the machine's ${humanBytes(usableBytes)}, and maxmemory is not set: the system will kill it if it runs out of memory.`;
+        yield found('warning', [message, cure], figures);
+      }
     },
   },
   {
@@ -90,7 +135,12 @@ export const MEMORY: readonly Check[] = [
       const isMuch = activeBytes - allocatedBytes > Math.max(MUCH_BYTES, allocatedBytes / 2);
       // Gaps within maxmemory are filled again, and have been paid for.
       const isProblem = isMuch && activeBytes > node.number('maxmemory');
-      if (symptom) yield found(warningIf(isProblem), symptom, { activeBytes, allocatedBytes });
+      if (symptom === undefined) return;
+      const canCompact = node.isRespd || node.text('mem_allocator')?.startsWith('jemalloc');
+      const cure = canCompact
+        ? symptom[1]
+        : 'This build cannot compact them. New data fills them again. To release them, send `SHUTDOWN SAVE`, and start the server again.';
+      yield found(warningIf(isProblem), [symptom[0], cure], { activeBytes, allocatedBytes });
     },
   },
   {
@@ -112,6 +162,16 @@ export const MEMORY: readonly Check[] = [
     },
   },
 ];
+
+/** A limit below the size of the data takes effect at once, so the cure says how. */
+function limitCure(node: Reading, fittingBytes: number): string {
+  const send = `\`CONFIG SET maxmemory ${formatMemory(fittingBytes)}\``;
+  const policy = policyOf(node);
+  const effect = policy === 'noeviction' ? 'writes are refused' : `keys are evicted by ${policy}`;
+  if (usage(node).usedBytes < fittingBytes)
+    return `Send ${send}. At that limit, ${effect}. ${KEEP_SETTING}`;
+  return `The data is already larger than the ${humanBytes(fittingBytes)} that fit. Give the server more memory, or delete what is no longer needed and then send ${send}. Above that limit, ${effect}. ${KEEP_SETTING}`;
+}
 
 function policyOf(node: Reading): string {
   return node.text('maxmemory_policy') ?? '';

@@ -1,9 +1,19 @@
 /** Checks of a master's replicas, and of a replica's link. */
 import { parseAddress } from '../../cluster/nodes-table.js';
 import { isLocal } from '../../server/clients/access-advice.js';
+import { addressText } from '../../text/host-port.js';
 import { humanBytes } from '../../text/memory-units.js';
-import { type Check, durationText, type Found, found, MB, warningIf } from '../check.js';
-import { addressText, type Reading } from '../reading.js';
+import {
+  type Check,
+  durationText,
+  type Found,
+  found,
+  KEEP_SETTING,
+  MB,
+  RESET_COUNT,
+  warningIf,
+} from '../check.js';
+import type { Failure, Reading } from '../reading.js';
 
 /** The default of `min-replicas-max-lag`. */
 const LAG_SECONDS = 10;
@@ -27,11 +37,8 @@ export const REPLICATION: readonly Check[] = [
       const needed = Number.isNaN(good) ? 0 : Number(node.config('min-replicas-to-write'));
       if (!(good < needed)) return;
       const message = `${refused}: ${good} replicas are in sync, and min-replicas-to-write is ${needed}.`;
-      yield found(
-        'critical',
-        [message, 'Bring the replicas back, or lower min-replicas-to-write.'],
-        { good, needed },
-      );
+      const cure = `Bring the replicas back. If writes may be accepted with fewer copies until then, send \`CONFIG SET min-replicas-to-write ${good}\`.`;
+      yield found('critical', [message, cure], { good, needed });
     },
   },
   {
@@ -43,7 +50,7 @@ export const REPLICATION: readonly Check[] = [
       if (state !== 'no-failover')
         return yield found(
           'warning',
-          ['Writes wait for a FAILOVER.', 'If it does not end, send FAILOVER ABORT.'],
+          ['Writes wait for a FAILOVER.', 'If it does not end, send `FAILOVER ABORT`.'],
           { state },
         );
       const isPaused = node.isRespd
@@ -52,7 +59,7 @@ export const REPLICATION: readonly Check[] = [
       if (isPaused)
         yield found('warning', [
           'Writes wait for the end of a CLIENT PAUSE.',
-          'Send CLIENT UNPAUSE.',
+          'If no planned failover or maintenance is running, send `CLIENT UNPAUSE`.',
         ]);
     },
   },
@@ -60,7 +67,7 @@ export const REPLICATION: readonly Check[] = [
     id: 'replica-down',
     on: 'replica',
     page: 'replication.md#full-and-partial-sync',
-    *find(node, all) {
+    *find(node, all, failures) {
       if (node.text('master_link_status') !== 'down' || node.text('replica_keeps_data')) return;
       const master = addressText(node.text('master_host'), node.text('master_port'));
       const error = node.text('master_sync_error');
@@ -79,8 +86,7 @@ export const REPLICATION: readonly Check[] = [
       const state =
         downSeconds < 0 ? 'has never been up' : `has been down for ${durationText(downSeconds)}`;
       const message = `The link to the master ${master} ${state}.${error ? ` ${error}` : ''}`;
-      const cure =
-        "Check the master, the network and masterauth. This replica's log has the cause.";
+      const cure = linkCure(master, all, failures);
       yield found(isRefusing ? 'critical' : 'warning', [message, cure], figures);
     },
   },
@@ -90,9 +96,12 @@ export const REPLICATION: readonly Check[] = [
     page: RESTARTS,
     *find(node) {
       if (node.text('replica_keeps_data') !== '1') return;
+      const keep = node.isInCluster
+        ? "To keep this replica's data instead, send it `CLUSTER FAILOVER FORCE`."
+        : "To keep this replica's data instead, first remove the master from any Sentinels, as the manual describes. Then send this replica `REPLICAOF NO ONE`, and the old master `REPLICAOF HOST PORT` with this replica's address.";
       yield found('critical', [
         'This replica does not sync, because its master has restarted with less data.',
-        'If you have restored the master on purpose, send this replica CONFIG SET replica-refuse-empty-master no. Otherwise promote it by the steps in the manual; under Sentinel, REPLICAOF NO ONE alone loses its data.',
+        `If you have restored the master on purpose, send this replica \`CONFIG SET replica-refuse-empty-master no\`, which discards its data. ${keep}`,
       ]);
     },
   },
@@ -137,7 +146,9 @@ export const REPLICATION: readonly Check[] = [
           { command },
         );
       } else if (node.text('replica_diverged') === undefined && errors > 0) {
-        const cure = `${remove}. Then force a full sync, and send CONFIG RESETSTAT.`;
+        const cure = node.isInCluster
+          ? `${remove}. To force a full sync, stop this replica, move its RDB file away, and start it again.`
+          : `${remove}. To force a full sync, send \`REPLICAOF NO ONE\` and \`REPLICAOF ${node.text('master_host')} ${node.text('master_port')}\`. ${RESET_COUNT}`;
         yield found(
           'warning',
           [`This replica has failed ${errors} of its master's commands, ${differs}`, cure],
@@ -158,7 +169,10 @@ export const REPLICATION: readonly Check[] = [
       const isForDevelopment = node.config('bind')?.split(' ').every(isLocal) === true;
       const message =
         'This master has replicas, but neither save points nor an AOF. If it restarts, it is empty, and they may copy that.';
-      const cure = `Set appendonly yes${node.isRespd ? ', or replica-refuse-empty-master restarted on all nodes' : ''}.`;
+      const withoutDisk = node.isRespd
+        ? ' If the data must stay off the disk, send every node `CONFIG SET replica-refuse-empty-master restarted` instead.'
+        : '';
+      const cure = `Send \`CONFIG SET appendonly yes\`.${withoutDisk} ${KEEP_SETTING} Do not restart before that CONFIG SET has finished writing the AOF.`;
       if (!isGuarded(node, all))
         yield found(warningIf(!isCache && !isForDevelopment), [message, cure], { replicas });
     },
@@ -177,6 +191,16 @@ export const REPLICATION: readonly Check[] = [
     },
   },
 ];
+
+/** Where to look depends on whether the master has answered the doctor. */
+function linkCure(master: string, all: readonly Reading[], failures: readonly Failure[]): string {
+  const state = failures.find(({ address }) => address === master)?.state;
+  if (state === 'frozen') return 'The master is frozen. The link returns when the master answers.';
+  if (state === 'absent')
+    return 'The doctor cannot connect to the master either. Start it, after making sure that it has its data: this replica will copy it. If the master is lost, promote a replica with `REPLICAOF NO ONE`.';
+  const isUp = all.some(({ address }) => address === master);
+  return `${isUp ? 'The master answers the doctor. ' : ''}This replica's log has the cause. If the login is refused, send \`CONFIG SET masterauth PASSWORD\`. ${KEEP_SETTING} Otherwise check ${isUp ? '' : 'the master and '}the network.`;
+}
 
 /** `master_sync_in_progress` is also 1 after a refused login, and 0 while the master delays a sync. */
 function isSyncing(replica: Reading, all: readonly Reading[]): boolean {
@@ -200,7 +224,12 @@ export function* sameHost(
   if (replicaHosts.length === 0 || replicaHosts.some((other) => other !== host)) return;
   const message = `This master shares the host ${host} with all its replicas, so they can fail together.`;
   const severity = warningIf(allHosts.some((other) => other !== host));
-  yield found(severity, [message, 'Give it a replica on another host.'], { host }, master);
+  yield found(
+    severity,
+    [message, 'Start another replica of it on a different host.'],
+    { host },
+    master,
+  );
 }
 
 /** Whether a replica would refuse an empty master. If none was read, the master's setting counts. */

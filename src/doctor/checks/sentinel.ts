@@ -1,36 +1,76 @@
-/** Checks of what a Sentinel knows: whether each master is up, and could fail over. */
+/** Checks of what the Sentinels know: whether each master is up, and could fail over. */
 import { type Check, found } from '../check.js';
-import { addressText, type Fields, isSdown } from '../reading.js';
+import type { Fields, Group, Reading } from '../reading.js';
+import {
+  addressOf,
+  hasLeft,
+  isDownForAll,
+  isRefusing,
+  isSdown,
+  nodesOf,
+  viewsOf,
+} from '../sentinel-views.js';
 import { sameHost } from './replication.js';
 
 const SETUP = 'sentinel.md#setup';
 
 export const SENTINEL: readonly Check[] = [
   {
+    id: 'cut-off',
+    on: 'sentinel',
+    page: 'sentinel.md#authentication-and-tls',
+    *find({ groups }, all) {
+      for (const group of groups) {
+        const { master, name, sentinels } = group;
+        const missed = nodesOf(group).filter(
+          (seen) => isSdown(seen) && !isDownForAll(seen, name, all),
+        );
+        if (missed.length === 0) continue;
+        const nodes = missed.map(addressOf).sort().join(', ');
+        const refusing = missed.filter(isRefusing);
+        const logins = [
+          refusing.some((seen) => !sentinels.includes(seen)) && serverLogin(name),
+          refusing.some((seen) => sentinels.includes(seen)) && SENTINEL_LOGIN,
+        ].filter(Boolean);
+        const cure =
+          logins.length > 0
+            ? `They refuse its login. Send this Sentinel ${logins.join(', and ')}.`
+            : "Check this Sentinel's log, and its network path to those nodes. They need no restart.";
+        const views = viewsOf(name, all);
+        const isSeenByNone = views.length > 1 && views.every((view) => isSdown(view.master));
+        yield found(
+          missed.includes(master) && isSeenByNone ? 'critical' : 'warning',
+          [`This Sentinel regards nodes of ${name} as down that answer others: ${nodes}.`, cure],
+          { name, nodes },
+        );
+      }
+    },
+  },
+  {
     id: 'node-down',
     on: 'sentinel',
     page: 'sentinel.md#removing-dead-replicas-and-sentinels',
-    *find({ groups }) {
-      for (const { master, replicas, sentinels } of groups) {
-        const { name = '' } = master;
-        const down = (role: string) => `This ${role} of ${name} does not answer a Sentinel.`;
-        if (isSdown(master))
-          yield found(
-            'critical',
-            [
-              down('master'),
-              `Restart it, or send SENTINEL FAILOVER ${name}. Also check auth-pass.`,
-            ],
-            { name },
-            addressOf(master),
-          );
-        const cure = `Restart it. If it is gone, send SENTINEL RESET ${name} to one Sentinel at a time.`;
-        for (const [role, others] of [
-          ['replica', replicas],
-          ['Sentinel', sentinels],
+    *find(node, all) {
+      for (const { master, name, replicas, sentinels } of trustedGroups(node, all)) {
+        const forget = `Start it again. If it is gone for good, send \`SENTINEL RESET ${name}\` to each Sentinel, 30 seconds apart.`;
+        const failOver = `Start it again, or continue its process. If it is lost and no failover begins, send one Sentinel \`SENTINEL FAILOVER ${name}\`.`;
+        for (const [role, nodes, cure, login] of [
+          ['master', [master], failOver, serverLogin(name)],
+          ['replica', replicas, forget, serverLogin(name)],
+          ['Sentinel', sentinels, forget, SENTINEL_LOGIN],
         ] as const)
-          for (const other of others.filter(isSdown))
-            yield found('warning', [down(role), cure], { name }, addressOf(other));
+          for (const seen of nodes.filter((one) => isDownForAll(one, name, all)))
+            yield found(
+              role === 'master' ? 'critical' : 'warning',
+              isRefusing(seen)
+                ? [
+                    `This ${role} of ${name} answers a Sentinel only with an error.`,
+                    `Cure its other findings first. If it refuses the login, send each Sentinel ${login}.`,
+                  ]
+                : [`This ${role} of ${name} does not answer a Sentinel.`, cure],
+              { name },
+              addressOf(seen),
+            );
       }
     },
   },
@@ -38,17 +78,23 @@ export const SENTINEL: readonly Check[] = [
     id: 'few-sentinels',
     on: 'sentinel',
     page: SETUP,
-    *find({ groups }) {
-      for (const { master, sentinels } of groups) {
-        const working = 1 + sentinels.filter((other) => !isSdown(other)).length;
+    *find(node, all) {
+      for (const group of trustedGroups(node, all)) {
+        const { master, name, sentinels } = group;
+        const left = sentinels.filter((peer) => hasLeft(peer, name, all));
+        const working =
+          1 +
+          sentinels.filter((peer) => !left.includes(peer) && !isDownForAll(peer, name, all)).length;
         const majority = Math.floor((sentinels.length + 1) / 2) + 1;
         const needed = Math.max(Number(master['quorum']), majority);
         if (working > needed) continue;
         const effect =
           working < needed ? 'cannot fail over' : 'cannot fail over if a Sentinel fails with it';
-        const message = `The master of ${master['name']} ${effect}. Working Sentinels: ${working}. Needed: ${needed}.`;
+        const message = `The master of ${name} ${effect}. Working Sentinels: ${working}. Needed: ${needed}.`;
         const cure =
-          'Run at least three Sentinels on separate hosts, with a quorum below their number.';
+          left.length === 0 && working > majority
+            ? `Lower the quorum: send each Sentinel \`SENTINEL SET ${name} quorum ${majority}\`.`
+            : moreSentinels(group, left);
         yield found('warning', [message, cure], { working, needed }, addressOf(master));
       }
     },
@@ -57,17 +103,15 @@ export const SENTINEL: readonly Check[] = [
     id: 'no-replica',
     on: 'sentinel',
     page: SETUP,
-    *find({ groups }) {
-      for (const { master, replicas } of groups) {
+    *find(node, all) {
+      for (const group of trustedGroups(node, all)) {
+        const { master, name, replicas } = group;
         // Replicas with `replica-announced no` are counted, but not listed.
-        if (replicas.some(isPromotable) || Number(master['num-slaves']) > replicas.length) continue;
-        const message = `The master of ${master['name']} has no replica that a Sentinel can promote.`;
-        yield found(
-          'warning',
-          [message, 'Start a replica whose replica-priority is not 0.'],
-          { replicas: replicas.length },
-          addressOf(master),
-        );
+        if (promotable(group, all).length > 0 || Number(master['num-slaves']) > replicas.length)
+          continue;
+        const message = `The master of ${name} has no replica that a Sentinel can promote.`;
+        const cure = `Start a replica with \`replicaof ${master['ip']} ${master['port']}\` in its configuration file, and a replica-priority other than 0.`;
+        yield found('warning', [message, cure], { replicas: replicas.length }, addressOf(master));
       }
     },
   },
@@ -75,23 +119,38 @@ export const SENTINEL: readonly Check[] = [
     id: 'same-host',
     on: 'sentinel',
     page: SETUP,
-    *find({ groups }) {
+    *find(node, all) {
       const hostOf = ({ ip = '' }: Fields) => ip;
-      for (const { master, replicas, sentinels } of groups)
+      for (const group of trustedGroups(node, all))
         yield* sameHost(
-          addressOf(master),
-          hostOf(master),
-          replicas.filter(isPromotable).map(hostOf),
-          [...replicas, ...sentinels].map(hostOf),
+          addressOf(group.master),
+          hostOf(group.master),
+          promotable(group, all).map(hostOf),
+          nodesOf(group).map(hostOf),
         );
     },
   },
 ];
 
-function addressOf({ ip, port }: Fields): string {
-  return addressText(ip, port);
+const SENTINEL_LOGIN = '`SENTINEL CONFIG SET sentinel-pass PASSWORD`';
+
+function serverLogin(name: string): string {
+  return `\`SENTINEL SET ${name} auth-pass PASSWORD\``;
 }
 
-function isPromotable(replica: Fields): boolean {
-  return !isSdown(replica) && replica['slave-priority'] !== '0';
+/** A Sentinel that is cut off from a master learns nothing new of that master's replicas and Sentinels. */
+function trustedGroups({ groups }: Reading, all: readonly Reading[]): Group[] {
+  return groups.filter(({ master, name }) => !isSdown(master) || isDownForAll(master, name, all));
+}
+
+function promotable({ name, replicas }: Group, all: readonly Reading[]): Fields[] {
+  return replicas.filter((one) => !isDownForAll(one, name, all) && one['slave-priority'] !== '0');
+}
+
+/** @param left the Sentinels that no longer monitor this master */
+function moreSentinels({ master, name }: Group, left: readonly Fields[]): string {
+  const monitor = `${name} ${master['ip']} ${master['port']} ${master['quorum']}`;
+  if (left.length === 0)
+    return `Start the Sentinels that are down. If there are fewer than three, add some on other hosts, with \`sentinel monitor ${monitor}\` and the other settings of ${name} in their configuration files.`;
+  return `These Sentinels no longer monitor it: ${left.map(addressOf).sort().join(', ')}. Send each of them \`SENTINEL MONITOR ${monitor}\`, and then its settings with SENTINEL SET, including any auth-pass. If the master is being retired, remove it from the other Sentinels too.`;
 }

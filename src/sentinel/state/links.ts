@@ -198,8 +198,12 @@ export class Links {
   private refused(instance: Instance, command: string, error: string): void {
     const { instanceLink, kind } = instance;
     const [code = ''] = error.split(' ', 1);
-    // Reconnect and authenticate again: the server may accept the password by then.
-    if (code === 'NOAUTH') this.disconnect(instanceLink);
+    if (code === 'NOAUTH') {
+      // PING would get the same reply. `last-ping-reply` thus shows that the server is alive.
+      instanceLink.answeredMs = this.view.nowMs;
+      // Reconnect and authenticate again: the server may accept the password by then.
+      this.disconnect(instanceLink);
+    }
     if (TRANSIENT.test(code) || instanceLink.refusals.get(command) === code) return;
     instanceLink.refusals.set(command, code);
     const names =

@@ -2,6 +2,8 @@
  * The data that all parts of the Sentinel state machine share (`sentinelState` in Redis), and the
  * emission of events.
  */
+
+import { addressText } from '../../text/host-port.js';
 import { type Address, Addresses } from './addresses.js';
 import type { Group, Instance } from './group.js';
 import type { LogLevel, Outside } from './outside.js';
@@ -109,8 +111,7 @@ export class SentinelView {
 
   nameOf({ address, group, kind, runId }: Instance): string {
     if (kind !== 'slave') return kind === 'master' ? group.name : runId;
-    const [host, port] = this.words(address);
-    return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+    return addressText(...this.words(address));
   }
 
   /** Host and port in the form that is announced. */

@@ -9,10 +9,8 @@ export interface Listening {
   readonly 'http-bind': readonly string[];
 }
 
-export const OPEN_ACCESS = [
-  'no password is set, and protected-mode is off: anyone who can connect can read and change all data.',
-  'Set requirepass, or bind 127.0.0.1.',
-] as const;
+export const OPEN_ACCESS =
+  'no password is set, and protected-mode is off: anyone who can connect can read and change all data.';
 
 /** The bound addresses that other hosts can reach. */
 export function publicAddresses(values: Listening): string[] {

@@ -5,6 +5,7 @@
  */
 import { type AddressInfo, isIP, type Socket } from 'node:net';
 import type { TcpHandle } from '../../platform/socket-handles.js';
+import { addressText } from '../../text/host-port.js';
 
 export interface Peer {
   readonly addr: string;
@@ -71,8 +72,7 @@ export function peerOfHandle(handle: TcpHandle): Peer {
 
 /** Formats an address as Redis does, including `?:0` for an unknown one. */
 function hostPort(host = '?', port = 0): string {
-  const plain = host.startsWith('::ffff:') ? host.slice(7) : host;
-  return plain.includes(':') ? `[${plain}]:${port}` : `${plain}:${port}`;
+  return addressText(host.startsWith('::ffff:') ? host.slice(7) : host, port);
 }
 
 export function isLoopback(address: string): boolean {

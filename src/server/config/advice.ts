@@ -1,5 +1,6 @@
 /** Which `maxmemory` fits a machine or container, by the formula of docs/memory.md. */
 import { formatMemory, humanBytes } from '../../text/memory-units.js';
+import type { Problem } from '../../text/problem.js';
 import type { MachineMemory } from './machine-memory.js';
 
 const MB = 1024 ** 2;
@@ -21,7 +22,7 @@ export function adviceOfLimit(
   maxmemory: number,
   { totalBytes, usableBytes }: MachineMemory,
   isRespd = true,
-): [problem: string, cure: string] | undefined {
+): Problem | undefined {
   if (!Number.isFinite(usableBytes)) return undefined;
   const ofTotal = Number.isFinite(totalBytes) ? ` of the machine's ${humanBytes(totalBytes)}` : '';
   const cure = `Set maxmemory to ${formatMemory(fittingMaxmemory(usableBytes))} or less.`;

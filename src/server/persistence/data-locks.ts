@@ -8,6 +8,7 @@ import type { ManifestStore } from '../../persistence/aof/manifest-store.js';
 import { LockClaim, type Refusal, unusableLockText } from '../../persistence/lock-claim.js';
 import { LEASE_MS, LockFile, type LockFileParts } from '../../persistence/lock-file.js';
 import type { LockHolder } from '../../persistence/lock-holder.js';
+import { addressText } from '../../text/host-port.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Config } from '../api/config.js';
 import type { Log } from '../api/log.js';
@@ -207,5 +208,5 @@ function describe(holder: LockHolder | undefined): string {
   const process = `process ${pid}${isLocal ? '' : ' in another container or machine'}`;
   if (host === '') return process;
   if (port === 0) return `${process}, at ${host}`;
-  return `${process}, at ${host.includes(':') ? `[${host}]` : host}:${port}`;
+  return `${process}, at ${addressText(host, port)}`;
 }

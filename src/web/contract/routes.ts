@@ -6,8 +6,9 @@
  * sides. A field whose value is undefined is left out of the JSON. If the server always assigns such
  * a field, it is declared `| undefined` and not optional, so that a misspelled name is an error.
  */
+
+import type { DoctorReport } from '../../doctor/report.js';
 import type { DatabaseRequest, Empty, Flag, KeyRequest, PageRequest, Shown } from './common.js';
-import type { DoctorReport } from './doctor.js';
 import type {
   DeletionResult,
   ExportEvent,

@@ -141,6 +141,8 @@ export interface ClusterApi {
   saveConfig(): void;
   /** Describes the cluster's problems and how to fix them, in sentences. */
   explain(): readonly string[];
+  /** The same problems, for programs. */
+  problems(): readonly ClusterProblem[];
   /** Forwards a Pub/Sub message over the bus: to all nodes, or only to this shard. */
   publish(channel: Uint8Array, message: Uint8Array, kind: 'channel' | 'shard'): void;
   /** For tests: the CRC16 of the internal secret. */
@@ -149,4 +151,27 @@ export interface ClusterApi {
   dropPackets(type: number): void;
   /** For tests: closes the links to a node. @throws ReplyError */
   killLinks(id: string, direction: LinkDirection): void;
+}
+
+/** These names are part of the reply of CLUSTER EXPLAIN PROBLEMS. */
+export type ClusterProblemKind =
+  | 'claim-dropped'
+  | 'claims-conflict'
+  | 'config-unwritable'
+  | 'keys-unreachable'
+  | 'no-quorum'
+  | 'no-replica'
+  | 'node-down'
+  | 'node-suspected'
+  | 'replica-diverged'
+  | 'slots-disputed'
+  | 'slots-open'
+  | 'slots-uncovered'
+  | 'states-differ';
+
+export interface ClusterProblem {
+  readonly kind: ClusterProblemKind;
+  readonly description: string;
+  /** May be empty. */
+  readonly cure: string;
 }

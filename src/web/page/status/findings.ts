@@ -1,5 +1,5 @@
-/** The doctor's findings: all of them on the overview, and the worst in a banner above every view. */
-import type { DoctorReport, Finding, Skipped } from '../../contract/doctor.js';
+/** The doctor's findings: all of them on the overview, and the worst in a banner above the other views. */
+import type { DoctorReport, Finding, Skipped } from '../../../doctor/report.js';
 import { ApiError, ask, byId, el } from '../dom.js';
 
 const REFRESH_MS = 10_000;
@@ -79,7 +79,7 @@ function banner({ message, node, severity }: Finding, others: number) {
     'p',
     { class: severity },
     el('b', {}, severity),
-    ` ${node && `${node}: `}${message} `,
+    ` ${message.includes(node) ? '' : `${node}: `}${message} `,
     link,
   );
 }

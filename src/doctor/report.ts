@@ -1,4 +1,7 @@
-/** The doctor's report. The web UI shows it, and `respd doctor --json` prints it. */
+/**
+ * The doctor's report. `respd doctor --json` prints it, and the web UI shows it, so this file is also
+ * compiled for the browser and imports nothing.
+ */
 
 /** `critical`: requests fail now. `warning`: act soon. `notice`: it may be intended. */
 export type Severity = 'critical' | 'warning' | 'notice';
@@ -11,6 +14,7 @@ export interface Finding {
   node: string;
   message: string;
   figures: Record<string, number | string>;
+  /** Commands are in backticks. Where no other node is named, they are for `node`. */
   cure: string;
   /** A page of the manual. */
   page: string;

@@ -1,0 +1,75 @@
+/**
+ * Compares what the Sentinels see. One that regards a node as down may itself be at fault, and one that
+ * no longer monitors a master still answers its peers.
+ */
+import { addressText } from '../text/host-port.js';
+import { type Fields, type Group, type Reading, Unread } from './reading.js';
+
+/** A Sentinel sends a PING to each node at least once a second. */
+const RECENT_MS = 2500;
+
+export function addressOf({ ip, port }: Fields): string {
+  return addressText(ip, port);
+}
+
+/** Whether the Sentinel that has listed this node regards it as down. */
+export function isSdown({ flags = '' }: Fields): boolean {
+  return flags.includes('s_down');
+}
+
+/** Whether a node that counts as down answers that Sentinel's PING, but with an error. */
+export function isRefusing(seen: Fields): boolean {
+  const replyMs = Number(seen['last-ping-reply']);
+  return replyMs < RECENT_MS && replyMs < Number(seen['last-ok-ping-reply']);
+}
+
+/** Whether a node that one Sentinel regards as down has since answered another Sentinel, or the doctor. */
+export function answersOthers(seen: Fields, name: string, all: readonly Reading[]): boolean {
+  const reading = readingOf(seen, all);
+  if (reading && (reading.role === 'sentinel' || reading.has('PING'))) return true;
+  const sinceMs = Math.min(RECENT_MS, Number(seen['s-down-time']));
+  return viewsOf(name, all)
+    .flatMap(nodesOf)
+    .some(
+      (other) =>
+        addressOf(other) === addressOf(seen) &&
+        !isSdown(other) &&
+        Number(other['last-ok-ping-reply']) < sinceMs,
+    );
+}
+
+/** Whether a node is down for everyone who has tried it. */
+export function isDownForAll(seen: Fields, name: string, all: readonly Reading[]): boolean {
+  return isSdown(seen) && !answersOthers(seen, name, all);
+}
+
+/** Whether a listed Sentinel has been read, and does not monitor this master. */
+export function hasLeft(peer: Fields, name: string, all: readonly Reading[]): boolean {
+  const groups = groupsOf(readingOf(peer, all));
+  return groups !== undefined && !groups.some((group) => group.name === name);
+}
+
+/** What each Sentinel that has been read knows of one master. */
+export function viewsOf(name: string, all: readonly Reading[]): Group[] {
+  return all.flatMap((node) => groupsOf(node) ?? []).filter((group) => group.name === name);
+}
+
+export function nodesOf({ master, replicas, sentinels }: Group): Fields[] {
+  return [master, ...replicas, ...sentinels];
+}
+
+function readingOf(seen: Fields, all: readonly Reading[]): Reading | undefined {
+  const idOf = (node: Reading) =>
+    node.role === 'sentinel' ? String(node.replies.get('SENTINEL MYID')) : node.text('run_id');
+  return all.find((node) => node.address === addressOf(seen) || idOf(node) === seen['runid']);
+}
+
+function groupsOf(node: Reading | undefined): Group[] | undefined {
+  try {
+    return node?.role === 'sentinel' ? node.groups : undefined;
+  } catch (error) {
+    // The checks of that Sentinel report the refusal.
+    if (error instanceof Unread) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,137 @@
+/** The cures for saves, the AOF, and a server that does not answer. */
+import { mkdirSync, readFileSync, renameSync, rmdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { incrFile, repeat, signal, stop } from '../../scenarios/servers.js';
+import { execFileSync } from '../../support/run-sync.js';
+import type { Case } from './cure.js';
+
+const DAY_MS = 86_400_000;
+
+const failedSave: Omit<Case, 'finding' | 'about'> = {
+  async cause({ master }) {
+    mkdirSync(join(master.dir, 'dump.rdb'));
+    await master.text('BGSAVE');
+  },
+  async follow(cure, { master }) {
+    cure.says('Check the free space and the permissions');
+    rmdirSync(join(master.dir, 'dump.rdb'));
+    await master.until('INFO persistence', 'rdb_bgsave_in_progress:0');
+    await cure.send('BGSAVE');
+  },
+};
+
+export const DISK: readonly Case[] = [
+  {
+    finding: 'critical disk-refuses',
+    about: 'a failed save',
+    lines: ['save 3600 1'],
+    ...failedSave,
+  },
+  {
+    finding: 'warning save-failed',
+    about: 'without stop-writes-on-bgsave-error',
+    lines: ['save 3600 1', 'stop-writes-on-bgsave-error no'],
+    ...failedSave,
+  },
+  {
+    finding: 'warning save-old',
+    about: 'the new save point is added to the old one',
+    lines: ['appendonly no', 'save 60 1000000'],
+    cause(scene) {
+      const later = `${(Date.now() + 2 * DAY_MS) * 1000}`;
+      scene.disguise = { edit: (info) => info.replace(/(?<=server_time_usec:)\d+/, later) };
+    },
+    async follow(cure, { master }) {
+      expect(cure.findings[0].message).toContain('2 days');
+      await cure.send('BGSAVE');
+      await cure.send('CONFIG SET save');
+      expect(await master.text('CONFIG GET save')).toBe('save 60 1000000 3600 1');
+    },
+  },
+  {
+    finding: 'critical loading',
+    about: 'a slow start',
+    lines: [
+      'appendonly no',
+      'save 3600 1',
+      'key-load-delay 1000',
+      'loading-process-events-interval-bytes 1024',
+    ],
+    async cause({ master }) {
+      await repeat(master, 6000, (i) => ['SET', `key:${i}`, 'v']);
+      await stop(master);
+      return { started: master.run() };
+    },
+    async follow(cure, _scene, { started }) {
+      cure.says('Wait.');
+      await started;
+    },
+  },
+  {
+    finding: 'warning aof-suspect',
+    about: 'a wrong byte',
+    only: 'respd',
+    async cause({ master }) {
+      await master.text('SET k value');
+      await stop(master);
+      const incr = incrFile(master);
+      writeFileSync(incr, readFileSync(incr, 'latin1').replace('value', 'valuf'), 'latin1');
+      await master.run();
+    },
+    async follow(cure, { master }) {
+      cure.says('you have corrected it');
+      await master.text('SET k value');
+      await cure.send('BGREWRITEAOF');
+    },
+  },
+  {
+    finding: 'warning aof-unhealthy',
+    about: 'files that were moved',
+    only: 'respd',
+    cause: ({ master: { dir } }) => renameSync(join(dir, 'appendonlydir'), join(dir, 'moved')),
+    async follow(cure, { master }) {
+      expect(cure.findings[0].figures).toEqual({ state: 'replaced' });
+      await cure.send('BGREWRITEAOF');
+      await master.until('INFO persistence', /aof_health:ok/);
+      await stop(master);
+      await master.run();
+    },
+  },
+  {
+    finding: 'critical busy',
+    about: 'a script that does not end',
+    lines: ['busy-reply-threshold 10'],
+    async cause({ master, servers }) {
+      (await servers.opened.client(master)).send('EVAL', 'while true do end', 0).catch(() => {});
+    },
+    follow: (cure) => cure.send('SCRIPT KILL'),
+  },
+  {
+    finding: 'critical unreachable',
+    about: 'a server that has ended',
+    cause: ({ master }) => stop(master),
+    async follow(cure, { master }) {
+      cure.says('Start the server');
+      await master.run();
+    },
+  },
+  {
+    finding: 'critical unreachable',
+    about: 'a frozen master, seen from its replica',
+    cause(scene) {
+      [scene.target, scene.args] = [scene.replica, ['-t', '3']];
+      signal(scene.master, 'SIGSTOP');
+    },
+    async follow(cure, scene) {
+      expect(cure.findings).toMatchObject([
+        {
+          node: scene.master.address,
+          message: expect.stringContaining('master accepts connections, but is frozen'),
+        },
+      ]);
+      expect(JSON.stringify(await scene.examine())).not.toMatch(/password|masterauth|login/i);
+      execFileSync('/bin/sh', ['-c', cure.command('kill', { PID: scene.master.process.pid })]);
+    },
+  },
+];
