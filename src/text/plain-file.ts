@@ -39,6 +39,25 @@ export function* plainChunks(read: () => Iterable<Buffer>): Generator<Buffer> {
   }
 }
 
+/** Converts a stream that starts with a BOM or an ASCII character, if it is in UTF-16. */
+export async function* utf8Stream(source: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
+  let held = Buffer.alloc(0);
+  let order: ByteOrder | undefined;
+  let isKnown = false;
+  const decoder = new StringDecoder('utf16le');
+  for await (const chunk of source) {
+    const view = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
+    const bytes = held.length === 0 ? view : Buffer.concat([held, view]);
+    if (!isKnown && bytes.length >= 2)
+      [order, isKnown] = [utf16Order([bytes.subarray(0, 2)]), true];
+    // Half a code unit waits for the next chunk.
+    const end = isKnown && order === undefined ? bytes.length : bytes.length & ~1;
+    held = Buffer.from(bytes.subarray(end));
+    yield order === undefined ? bytes.subarray(0, end) : decoded(decoder, bytes, order);
+  }
+  if (order === undefined) yield held;
+}
+
 function withoutBom(bytes: Buffer): Buffer {
   const isMarked = bytes.subarray(0, UTF8_BOM.length).equals(UTF8_BOM);
   return isMarked ? bytes.subarray(UTF8_BOM.length) : bytes;
@@ -46,11 +65,13 @@ function withoutBom(bytes: Buffer): Buffer {
 
 function* fromUtf16(chunks: Iterable<Buffer>, order: ByteOrder): Generator<Buffer> {
   const decoder = new StringDecoder('utf16le');
-  for (const bytes of chunks) {
-    const even = bytes.subarray(0, bytes.length & ~1);
-    yield Buffer.from(decoder.write(order === 'little' ? even : Buffer.from(even).swap16()));
-  }
+  for (const bytes of chunks) yield decoded(decoder, bytes, order);
   yield Buffer.from(decoder.end());
+}
+
+function decoded(decoder: StringDecoder, bytes: Buffer, order: ByteOrder): Buffer {
+  const even = bytes.subarray(0, bytes.length & ~1);
+  return Buffer.from(decoder.write(order === 'little' ? even : Buffer.from(even).swap16()));
 }
 
 /** Detects UTF-16 and its byte order, from the BOM or from the zero bytes of ASCII characters. */

@@ -26,17 +26,24 @@ const COLUMNS = 80;
 const CLEAR = '\r\x1b[K';
 
 export class ProgressBar {
-  private readonly began: number;
-  private drawn: number;
+  private began = 0;
+  private drawn = 0;
   private isShown = false;
 
   /** @param now a monotonic clock in milliseconds */
   constructor(
-    private readonly label: string,
+    private label: string,
     private readonly terminal: TerminalStream,
     private readonly now: () => number,
   ) {
-    this.began = now();
+    this.restart(label);
+  }
+
+  /** Begins another stage of the work. */
+  restart(label: string): void {
+    this.clear();
+    this.label = label;
+    this.began = this.now();
     this.drawn = this.began + FIRST_DRAW_MS - PERIOD_MS;
   }
 

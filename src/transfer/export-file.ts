@@ -69,7 +69,7 @@ function lineOf(words: readonly Argument[]): Buffer {
 }
 
 /**
- * Reads one export, or several that were concatenated. An entry is yielded once it is complete.
+ * Reads one export in UTF-8, or several that were concatenated. An entry is yielded once it is complete.
  * @throws TransferError for any other text, and for a truncated export
  */
 export async function* readEntries(source: AsyncIterable<Uint8Array>): AsyncGenerator<Entry> {
@@ -102,10 +102,7 @@ export async function* readEntries(source: AsyncIterable<Uint8Array>): AsyncGene
 }
 
 function withoutByteOrderMark(line: Buffer): Buffer {
-  const start = line.toString('hex', 0, 3);
-  if (/^(fffe|feff)/.test(start))
-    throw new TransferError('The file is in UTF-16. Save it as UTF-8.');
-  return start === 'efbbbf' ? line.subarray(3) : line;
+  return line.toString('hex', 0, 3) === 'efbbbf' ? line.subarray(3) : line;
 }
 
 function parseLine(line: Buffer, previous: Entry | undefined): Entry | FieldTtl | undefined {

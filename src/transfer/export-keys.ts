@@ -4,15 +4,14 @@
  * It is no snapshot: each value is read at its own moment. A key that exists throughout is in the
  * export, or the export fails.
  */
-import { parseNodes } from '../cluster/nodes-table.js';
 import { type Argument, CommandError } from '../server/network/link.js';
 import { HEADER, TRAILER } from '../text/export-marks.js';
 import { quoteBytes } from '../text/quote.js';
 import { type Entry, entryLines, FIELD_COMMANDS, MAX_PAYLOAD_BYTES } from './export-file.js';
 import { type Field, PayloadConverter, timedType, untimedPayload } from './payloads.js';
-import { BATCH_BYTES, BATCH_KEYS, type Peer, TransferError } from './peer.js';
+import { BATCH_BYTES, BATCH_KEYS, TransferError } from './peer.js';
+import { SCAN_COUNT, type Source, slotOwners, slotsMoved } from './sources.js';
 
-const SCAN_COUNT = 1000;
 /** Of the payloads with field TTLs in a batch. A few of their bytes can become FIELD_BYTES. */
 const TIMED_BYTES = 32 * 1024;
 const FIELDS_PER_COMMAND = 1000;
@@ -21,11 +20,6 @@ const MAX_READS = 4;
 /** Replies of PTTL and HPTTL. */
 const NO_TTL = -1;
 const MISSING = -2;
-
-/** A master, whose redirections are not followed. Outside a cluster, `address` is empty. */
-export interface Source extends Peer {
-  readonly address: string;
-}
 
 export interface ExportCounts {
   exported: number;
@@ -63,29 +57,6 @@ export async function* exportKeys(
   }
   if ((await slotOwners(sources)) !== slots) throw slotsMoved();
   yield Buffer.concat([...header, Buffer.from(`${TRAILER}\n`)]);
-}
-
-/** A key that moves to a node that has been scanned would be missed. */
-function slotsMoved(): TransferError {
-  return new TransferError(
-    'Slots are moving, so keys could be missed. Export after the migration or failover.',
-  );
-}
-
-/** The slots of each source. @throws TransferError if one is open, or belongs to no source */
-async function slotOwners(sources: readonly Source[]): Promise<string> {
-  const owners = new Set<string>();
-  const own = new Map<string, readonly number[]>();
-  for (const source of sources.filter(({ address }) => address !== '')) {
-    const nodes = parseNodes(String(await source.command('CLUSTER', 'NODES')));
-    for (const { flags, id, importing, migrating, slots } of nodes) {
-      if (importing.length + migrating.length > 0) throw slotsMoved();
-      if (slots.length > 0) owners.add(id);
-      if (flags.includes('myself')) own.set(id, slots);
-    }
-  }
-  if ([...owners].some((id) => !own.has(id))) throw slotsMoved();
-  return JSON.stringify([...own]);
 }
 
 /** Sizes are unknown in advance, so a batch starts with one key and grows while they are small. */

@@ -19,7 +19,7 @@ export interface CliResult {
 
 export interface CliSetting {
   readonly input?: string;
-  /** Whether the standard error of respd's client is a terminal. */
+  /** Whether the standard error of respd's client is a terminal, and its input too if that is given. */
   readonly isTTY?: boolean;
   readonly env?: Record<string, string>;
 }
@@ -43,7 +43,7 @@ export const realCli: Cli = (args, { env = {}, input = '' } = {}) => {
 
 export async function ownCli(
   args: readonly string[],
-  { env = {}, input = '', isTTY = false }: CliSetting = {},
+  { env = {}, input, isTTY = false }: CliSetting = {},
   program: Program = 'redis-cli',
 ): Promise<CliResult> {
   const written = { out: '', err: '' };
@@ -54,9 +54,9 @@ export async function ownCli(
         done();
       },
     });
-  const stdin = Readable.from([Buffer.from(input, 'latin1')], { objectMode: false });
+  const stdin = Readable.from([Buffer.from(input ?? '', 'latin1')], { objectMode: false });
   const stdio = {
-    stdin,
+    stdin: Object.assign(stdin, { isTTY: isTTY && input !== undefined }),
     stdout: output('out'),
     stderr: Object.assign(output('err'), { isTTY }),
     env,

@@ -8,8 +8,9 @@ import { expect } from 'vitest';
 import type { CreateServerOptions } from '../../src/index.js';
 import { type Argument, Link } from '../../src/server/network/link.js';
 import { splitArgs } from '../../src/text/quote.js';
-import { type ExportOptions, exportKeys, type Source } from '../../src/transfer/export-keys.js';
+import { type ExportOptions, exportKeys } from '../../src/transfer/export-keys.js';
 import { importKeys } from '../../src/transfer/import-keys.js';
+import type { Source } from '../../src/transfer/sources.js';
 import type { Opened } from '../support/opened.js';
 import { type Successor, startSuccessor } from '../support/redis-8-valkey.js';
 

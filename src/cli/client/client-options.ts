@@ -15,6 +15,7 @@ export type Mode =
   | 'rdb'
   | 'export'
   | 'import'
+  | 'delete'
   | 'bigkeys'
   | 'memkeys'
   | 'hotkeys'
@@ -70,6 +71,8 @@ const DEFAULTS = {
   mode: undefined as Mode | undefined,
   pattern: undefined as string | Buffer | undefined,
   hasQuotedPattern: false,
+  /** Whether an earlier pattern was given, which the last one has replaced. */
+  hasReplacedPattern: false,
   scanCount: 10,
   startCursor: '0',
   topCount: 10,
@@ -79,6 +82,8 @@ const DEFAULTS = {
   wantsFunctionsOnly: false,
   transferFile: '',
   replacesKeys: false,
+  /** Whether --export and --delete go ahead without asking. */
+  isConfirmed: false,
   wantsHistory: false,
   isVerbose: false,
   wantsHelp: false,
@@ -181,6 +186,8 @@ const OPTIONS: Readonly<Record<string, Option<typeof DEFAULTS>>> = {
   '--export': (value) => ({ mode: 'export', transferFile: value.string() }),
   '--import': (value) => ({ mode: 'import', transferFile: value.string() }),
   '--replace': { replacesKeys: true },
+  '--delete': { mode: 'delete' },
+  '--yes': { isConfirmed: true },
   '--bigkeys': { mode: 'bigkeys' },
   '--memkeys': { mode: 'memkeys' },
   '--memkeys-samples': (value) => ({ mode: 'memkeys', memorySamples: value.integer() }),
@@ -249,6 +256,7 @@ export function parseClientOptions(
   const cluster = { ...CLUSTER_DEFAULTS };
   const options: ClientOptions = { ...DEFAULTS, program, cluster, command: [], commandBytes: [] };
   const seen = new Set<string>();
+  const modes = new Set<string>();
   while (rest.length > 0 && !options.wantsHelp) {
     const bytes = rest.shift()!;
     const arg = String(bytes);
@@ -266,11 +274,22 @@ export function parseClientOptions(
     seen.add(name);
     const values = new OptionValues(arg, rest, isRedisCli);
     const fields = typeof option === 'function' ? option(values) : option;
+    if ('pattern' in fields && options.pattern !== undefined) options.hasReplacedPattern = true;
+    if ('mode' in fields) modes.add(name);
     Object.assign(name in OPTIONS ? options : cluster, fields);
   }
   for (const bytes of rest) options.commandBytes.push(bytes);
   for (const bytes of options.commandBytes) options.command.push(String(bytes));
-  for (const pair of [...(isRedisCli ? ['-2 -3', '-4 -6'] : []), '-x -X', '--export --import']) {
+  // Of two modes, the last one counts. `--export FILE --delete` must not delete without exporting.
+  const withDelete = [...modes, '--cluster'].flatMap((name) =>
+    name === '--delete' ? [] : `--delete ${name}`,
+  );
+  for (const pair of [
+    ...(isRedisCli ? ['-2 -3', '-4 -6'] : []),
+    '-x -X',
+    '--export --import',
+    ...withDelete,
+  ]) {
     if (pair.split(' ').every((name) => seen.has(name)))
       throw new UsageError(`Options ${pair.replace(' ', ' and ')} are mutually exclusive.`);
   }

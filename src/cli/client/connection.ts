@@ -76,11 +76,20 @@ export async function shakeHands(link: Link, handshake: Handshake): Promise<void
   }
 }
 
-/** Connects and sends the handshake. @throws CommandError */
+/**
+ * Connects and sends the handshake.
+ * @param onLink receives the link while it is still connecting, so that it can be closed early
+ * @throws CommandError
+ */
 export async function openConnection(
   options: ClientOptions,
+  onLink?: (link: Link) => void,
 ): Promise<{ link: Link; socket: Socket }> {
-  const connection = await dial(options, (socket) => ({ link: new Link(socket), socket }));
+  const connection = await dial(options, (socket) => {
+    const link = new Link(socket);
+    onLink?.(link);
+    return { link, socket };
+  });
   try {
     await shakeHands(connection.link, handshakeOf(options));
   } catch (error) {

@@ -5,6 +5,8 @@
 import type { ServerResponse } from 'node:http';
 import type { Server } from '../../app/server.js';
 import { setImmediate } from '../../platform/timers.js';
+import { utf8Stream } from '../../text/plain-file.js';
+import { evictedKeys } from '../../transfer/evictions.js';
 import { checkExport, importKeys } from '../../transfer/import-keys.js';
 import { FIELD_BYTES } from '../../transfer/peer.js';
 import type { ImportResult } from '../contract/keys.js';
@@ -13,6 +15,7 @@ import { asHttpError, HttpError, sendJson } from '../http.js';
 import { expectRoom } from '../json-body.js';
 import type { Session } from '../sessions.js';
 import { connectAsUser, expectAuthorized, expectType, expectWritable } from '../user-request.js';
+import { askEachNode } from './each-node.js';
 import type { Query } from './endpoint.js';
 import { choose } from './values/input.js';
 
@@ -46,9 +49,20 @@ export async function runImport(
     soFar = counts;
   };
   const file = uploaded(server, response, session);
+  const evictions = async () => {
+    const { answers } = await askEachNode(
+      connections.masters(),
+      async (master) => [master.id, await evictedKeys(master)] as const,
+    );
+    return new Map(answers);
+  };
   try {
+    const before = await evictions();
     const result = await importKeys(file, (key) => connections.at(key), { replaces, onProgress });
-    sendJson(response, 200, result satisfies ImportResult);
+    let evicted = 0;
+    for (const [id, count] of await evictions())
+      evicted += Math.max(count - (before.get(id) ?? count), 0);
+    sendJson(response, 200, { ...result, ...(evicted > 0 && { evicted }) } satisfies ImportResult);
   } catch (error) {
     const { message, status } = asHttpError(error);
     if (soFar === undefined || status === 500) throw error;
@@ -69,11 +83,11 @@ async function* uploaded(
     throw new HttpError(413, `The file exceeds ${FILE_MAX_MIB} MiB. Import it with respd cli.`);
   let lines = 0;
   try {
-    for await (const chunk of request.iterator({ destroyOnReturn: false })) {
+    for await (const chunk of utf8Stream(request.iterator({ destroyOnReturn: false }))) {
       for (let at = 0; at < chunk.length; at += TURN_BYTES) {
         expectWritable(server);
         expectAuthorized(session);
-        const part: Buffer = chunk.subarray(at, at + TURN_BYTES);
+        const part = chunk.subarray(at, at + TURN_BYTES);
         // The reader keeps objects for each field TTL of one key.
         if (part.includes('\nRESTORE ')) lines = 0;
         for (const byte of part) if (byte === LF) lines++;

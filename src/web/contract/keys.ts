@@ -87,6 +87,8 @@ export interface ImportResult {
   /** The first skipped keys, and the first failed ones with their errors. */
   skippedKeys: string[];
   failures: string[];
+  /** The keys, imported or not, that the server has evicted meanwhile. Absent if there are none. */
+  evicted?: number;
   /** The reason that the import ended early. */
   error?: string;
 }

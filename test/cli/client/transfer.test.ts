@@ -103,3 +103,44 @@ test('covers a whole cluster, or fails', async () => {
   await nodes.stop(b);
   expect(await cli(a.server, '--export -')).toMatchObject(failure(b.address));
 });
+
+test('on a terminal, an export asks before it replaces a file that is not empty', async () => {
+  const server = await opened.server();
+  const file = oldFile();
+  const onTerminal = (line: string, input: string) =>
+    ownCli(cliArgs(`-p ${server.port} --export ${line}`), { input, isTTY: true }, 'respd cli');
+  expect(await onTerminal(file, '\n')).toMatchObject(failure('use --import'));
+  expect(readFileSync(file, 'utf8')).toBe('old');
+  expect((await onTerminal(file, 'y\n')).err).toMatch(/Replace it.*Exported 0 keys/s);
+  for (const line of [`${file} --yes`, `${file}.new`])
+    expect((await onTerminal(line, '')).err).toBe('Exported 0 keys from database 0.\n');
+});
+
+test('an export says that only the last pattern counts', async () => {
+  const server = await opened.server({ data: { a: 1, b: 2 } });
+  expect((await cli(server, '--export - --pattern a --pattern b')).err).toMatch(
+    /only the last pattern counts, which is "b"\.\nExported 1 key/,
+  );
+});
+
+test('an import warns if the server evicts keys', async () => {
+  const data = Object.fromEntries(Array.from({ length: 300 }, (_, i) => [i, 'v'.repeat(20_000)]));
+  const { out } = await cli(await opened.server({ data }), '--export -');
+  const cache = await opened.server({ maxmemory: '4mb', 'maxmemory-policy': 'allkeys-lru' });
+  const { err } = await cli(cache, '--import -', out);
+  expect(Number(/has evicted (\d+) keys/.exec(err)[1])).toBe(300 - cache.keys().length);
+});
+
+test.each(['little', 'big'])('an import reads UTF-16 in %s-endian order', async (order) => {
+  const server = await opened.server({ data: { k: 'v' } });
+  const text = (await cli(server, '--export -')).out.replaceAll('\n', '\r\n');
+  for (const [db, mark] of [
+    [1, '\ufeff'],
+    [2, ''],
+  ]) {
+    const bytes = Buffer.from(mark + text, 'utf16le');
+    const file = oldFile();
+    writeFileSync(file, order === 'big' ? bytes.swap16() : bytes);
+    expect((await cli(server, `-n ${db} --import ${file}`)).err).toContain('Imported 1 key');
+  }
+});

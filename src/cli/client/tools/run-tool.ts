@@ -21,6 +21,7 @@ const TOOLS: Readonly<Record<Exclude<Mode, 'cluster'>, Tool>> = {
   rdb: downloadRdb,
   export: transfer,
   import: transfer,
+  delete: transfer,
   bigkeys: findBigKeys,
   memkeys: findBigKeys,
   hotkeys: findHotKeys,

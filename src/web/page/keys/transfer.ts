@@ -86,7 +86,7 @@ export function showImport(main: HTMLElement, db: string, viewer: Owner, onImpor
 }
 
 function report(
-  { error, failed, failures, imported, skipped, skippedKeys }: ImportResult,
+  { error, evicted, failed, failures, imported, skipped, skippedKeys }: ImportResult,
   total: number,
 ) {
   const list = (title: string, count: number, lines: string[]) =>
@@ -101,6 +101,12 @@ function report(
   return [
     el('p', {}, `Imported ${integer(imported)} of ${keyCount(total)}. ${others}`),
     error !== undefined && el('p', { class: 'error outcome' }, `The import ended early. ${error}`),
+    evicted !== undefined &&
+      el(
+        'p',
+        { class: 'error outcome' },
+        `The server is full, and has evicted ${keyCount(evicted)} meanwhile. Imported keys may be among them.`,
+      ),
     list('Failed', failed, failures),
     list('Skipped because they exist', skipped, skippedKeys),
   ].filter((part) => part !== false);

@@ -1,0 +1,89 @@
+/** `--export`. */
+import { randomUUID } from 'node:crypto';
+import { createWriteStream, statSync } from 'node:fs';
+import { realpath, rename, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { openNewFile } from '../../../persistence/new-file.js';
+import { optional } from '../../../server/network/link.js';
+import { humanBytes } from '../../../text/memory-units.js';
+import { quoteBytes } from '../../../text/quote.js';
+import { exportKeys } from '../../../transfer/export-keys.js';
+import type { Source } from '../../../transfer/sources.js';
+import { patternOf } from '../tools/scan.js';
+import { canAsk, confirm, keys, type Transfer } from './transfer.js';
+
+export async function runExport(transfer: Transfer): Promise<number> {
+  const { bar, options, say, servers, signal, stdio } = transfer;
+  if (options.hasReplacedPattern)
+    say(
+      `Warning: only the last pattern counts, which is ${quoteBytes(Buffer.from(options.pattern!))}.`,
+    );
+  if (!(await mayReplaceFile(transfer))) {
+    say('Nothing was exported. To load a file into the server, use --import.');
+    return 1;
+  }
+  const sources = await servers.sources();
+  const others = (await usedDatabases(sources)).filter((db) => db !== options.db);
+  let total = 0;
+  for (const source of sources) {
+    total += Number(await optional(source.command('DBSIZE')));
+    // Reading every key would otherwise erase the order of eviction.
+    await optional(source.command('CLIENT', 'NO-TOUCH', 'ON'));
+    if (String(await optional(source.command('INFO', 'replication'))).includes('link_status:down'))
+      say(
+        'Warning: this replica is not connected to its master, so its data may be old or missing.',
+      );
+  }
+  let last = { exported: 0, vanished: 0 };
+  const chunks = exportKeys(sources, {
+    pattern: patternOf(options),
+    onProgress(counts) {
+      last = counts;
+      if (total > 0) bar.show(counts.scanned / total);
+    },
+  });
+  if (options.transferFile === '-') await pipeline(chunks, stdio.stdout, { end: false, signal });
+  else await save(options.transferFile, chunks, signal);
+  say(`Exported ${keys(last.exported)} from database ${options.db}.`);
+  if (last.vanished > 0) say(`Deleted or expired during the export: ${keys(last.vanished)}.`);
+  if (others.length > 0)
+    say(`Other databases with keys: ${others.join(', ')}. Choose one with -n.`);
+  return 0;
+}
+
+/** `--export` is easily typed in place of `--import`. */
+async function mayReplaceFile(transfer: Transfer): Promise<boolean> {
+  const { isConfirmed, transferFile: path } = transfer.options;
+  if (isConfirmed || path === '-' || !canAsk(transfer)) return true;
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (!stats?.isFile() || stats.size === 0) return true;
+  return confirm(
+    transfer,
+    `${path} exists, and has ${humanBytes(stats.size)}. Replace it with the server's keys?`,
+  );
+}
+
+async function usedDatabases(sources: readonly Source[]): Promise<number[]> {
+  const infos = await Promise.all(sources.map((one) => optional(one.command('INFO', 'keyspace'))));
+  return [...new Set(infos.join('\n').match(/(?<=^db)\d+(?=:)/gm))].map(Number);
+}
+
+/** A regular file appears, or is replaced, only when it is complete. */
+async function save(
+  path: string,
+  chunks: AsyncIterable<Buffer>,
+  signal: AbortSignal,
+): Promise<void> {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (stats && !stats.isFile()) return pipeline(chunks, createWriteStream(path), { signal });
+  const target = stats ? await realpath(path) : path;
+  const temporary = join(dirname(target), `temp-export-${randomUUID()}`);
+  const fd = openNewFile(temporary, 'wx', { mode: 0o644, like: target });
+  try {
+    await pipeline(chunks, createWriteStream(temporary, { fd, flush: true }), { signal });
+    await rename(temporary, target);
+  } finally {
+    await rm(temporary, { force: true });
+  }
+}
