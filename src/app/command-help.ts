@@ -47,39 +47,61 @@ export function complete(line: string): [string[], string] {
     .replace(/^(help|\d+) +/i, '')
     .split(/ +/);
   const begun = words.pop()!;
-  const spec = find(words)?.spec;
-  const commands = words.length === 0 ? COMMANDS : spec?.subcommands;
-  const all = commands?.map(({ name }) => name) ?? argumentsOf(spec ?? {}).flatMap(tokensOf);
+  const found = find(lineWords(words.join(' ')) ?? []);
+  const commands = words.length === 0 ? COMMANDS : found?.spec.subcommands;
+  const all = commands?.map(({ name }) => name) ?? (found ? possibleTokens(found) : []);
   const fitting = [...new Set(/^\s*help +@/i.test(line) ? GROUPS : all)]
     .map((word) => (/[a-z]/.test(begun) ? word.toLowerCase() : word.toUpperCase()))
     .filter((word) => word.toLowerCase().startsWith(begun.toLowerCase()));
   return [fitting.sort().map((word) => `${begun}${word.slice(begun.length)} `), begun];
 }
 
+/** None where a key or value must come, because that could be any word. */
+function possibleTokens(found: Found): string[] {
+  const { current, left, missing } = positionOf(found);
+  const tokens = [...(current ? [current] : []), ...left].flatMap(tokensOf);
+  if (missing.length > 0) return tokens.filter((token) => token === missing[0]!.toUpperCase());
+  const next = current?.multiple ? undefined : left[0];
+  return next && !next.optional && tokensOf(next).length === 0 ? [] : tokens;
+}
+
 /** The arguments that may still follow; empty if there are none or they are unknown. */
 export function hint(line: string): string {
   const found = find(lineWords(line.replace(/^\s*\d+ /, '')) ?? []);
   if (found === undefined) return '';
-  let left = argumentsOf(found.spec);
-  for (let at = 0; at < found.given.length && left.length > 0; ) {
-    const word = found.given[at]!.toUpperCase();
+  const { current, left, missing } = positionOf(found);
+  const more = current?.multiple ? [`[${usageAgain(current)} ...]`] : [];
+  return [...missing, ...more, ...left.map(usage)].join(' ');
+}
+
+interface Position {
+  /** The argument that the last words belong to, and the words that it still lacks. */
+  current: ArgSpec | undefined;
+  missing: readonly string[];
+  /** The arguments that may follow it. */
+  left: readonly ArgSpec[];
+}
+
+function positionOf({ given, spec }: Found): Position {
+  let position: Position = { current: undefined, missing: [], left: argumentsOf(spec) };
+  for (let at = 0; at < given.length && !position.current?.multiple; ) {
+    const { left } = position;
+    const word = given[at]!.toUpperCase();
     const needed = left.findIndex((arg) => !arg.optional || tokensOf(arg).length === 0);
     const option = left
       .slice(0, needed < 0 ? undefined : needed)
       .find((arg) => tokensOf(arg).includes(word));
-    const arg = option ?? left[needed];
-    if (arg === undefined) break;
-    left = option === undefined ? left.slice(needed + 1) : left.filter((other) => other !== arg);
-    const words = wordsOf(arg, word);
+    const current = option ?? left[needed];
+    if (current === undefined) break;
+    const words = wordsOf(current, word);
     at += words.length;
-    const more = arg.multiple
-      ? [`[${usageOnce({ ...arg, token: arg.multipleToken ? arg.token : undefined })} ...]`]
-      : [];
-    const missing = words.slice(words.length - Math.max(0, at - found.given.length));
-    if (missing.length + more.length > 0)
-      return [...missing, ...more, ...left.map(usage)].join(' ');
+    position = {
+      current,
+      missing: words.slice(words.length - Math.max(0, at - given.length)),
+      left: option ? left.filter((other) => other !== option) : left.slice(needed + 1),
+    };
   }
-  return left.map(usage).join(' ');
+  return position;
 }
 
 export function helpText(words: readonly string[]): string {
@@ -113,9 +135,13 @@ function groupHelp(word: string): string {
 }
 
 function usage(arg: ArgSpec): string {
-  const again = usageOnce({ ...arg, token: arg.multipleToken ? arg.token : undefined });
-  const text = usageOnce(arg) + (arg.multiple ? ` [${again} ...]` : '');
+  const text = usageOnce(arg) + (arg.multiple ? ` [${usageAgain(arg)} ...]` : '');
   return arg.optional ? `[${text}]` : text;
+}
+
+/** A repetition of an argument. */
+function usageAgain(arg: ArgSpec): string {
+  return usageOnce({ ...arg, token: arg.multipleToken ? arg.token : undefined });
 }
 
 function usageOnce({ args, display, name, token, type }: ArgSpec): string {

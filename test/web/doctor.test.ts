@@ -54,14 +54,16 @@ it('opens a session on a server that refuses PING', async () => {
   expect((await visitor.ask('doctor')).json.status).toBe('critical');
 });
 
-it('sets no cookie, and is invisible to the faults and recordings of other nodes', async () => {
+it('sets no cookie, and is invisible to the faults, recordings and slow logs of other nodes', async () => {
   const { masters } = opened.keep(await createCluster({ 'http-port': 'any', replicas: 0 }));
   const [own, other] = masters.map(({ server }) => server);
+  other.call('CONFIG', 'SET', 'slowlog-log-slower-than', 0);
   other.fail();
   const recorded = other.record();
   const { headers, json } = await new Visitor(own.httpPort).ask('doctor');
   expect([headers['set-cookie'], json.nodes.length]).toEqual([undefined, 3]);
   expect(recorded).toEqual([]);
+  expect(String(other.call('SLOWLOG', 'GET', -1))).not.toMatch(/INFO|CLUSTER|CLIENT/);
   await expect(opened.redis(other).ping()).rejects.toThrow();
   await expect.poll(() => own.call('CLIENT', 'LIST')).not.toContain('respd-web');
 });

@@ -10,6 +10,7 @@ import type { Args } from '../../resp/args.js';
 import type { ClientApi } from '../api/client.js';
 import { type Command, CommandBit } from '../api/command-table.js';
 import type { Config } from '../api/config.js';
+import { isWebUi } from '../api/emulation.js';
 import type { CommandStats } from '../execution/command-stats.js';
 import type { Stats } from '../stats.js';
 import type { LatencyMonitor } from './latency-monitor.js';
@@ -55,6 +56,8 @@ export class SlowCommands {
     const isFast = (command.bits & CommandBit.Fast) !== 0;
     this.latency.add(isFast ? 'fast-command' : 'command', usec / 1000);
     if (usec < this.slowLogUsec || (command.bits & CommandBit.SkipSlowLog) !== 0) return;
+    // An open page polls all nodes of a cluster.
+    if (isWebUi(client)) return;
     this.slowLog.add(client, command, args, usec);
     this.stats.countSlowCall(command.fullName, usec / 1000);
   }

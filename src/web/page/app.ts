@@ -59,6 +59,7 @@ function route() {
     link.ariaCurrent = link.hash === `#${name}` ? 'page' : null;
   }
   byId('findings').hidden = name !== 'overview';
+  byId('banner').hidden = name === 'overview';
   VIEWS[name]?.(byId('main'), { failed, mayWrite, mode, signal: currentView.signal });
 }
 

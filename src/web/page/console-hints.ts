@@ -5,16 +5,20 @@ import { act, el } from './dom.js';
 /** The pause in typing after which a hint is requested. */
 const DELAY_MS = 100;
 const SHOWN_COMPLETIONS = 30;
+const NO_HINT: CommandHint = { hint: '', begun: '', completions: [] };
 
-/** @returns the element to show below `field`, and what to call after setting the field's value */
-export function consoleHints(field: HTMLInputElement) {
+/**
+ * @param next gets the focus if Tab has nothing to complete
+ * @returns the element to show below `field`, and what to call after setting the field's value
+ */
+export function consoleHints(field: HTMLInputElement, next: HTMLElement) {
   const element = el('div', { class: 'hints note', id: 'hints' });
   let timer: number | undefined;
   const withHint = async (use: (reply: CommandHint) => void) => {
     const line = field.value;
     // Running the line reports whatever makes this fail.
-    const reply = await act('command-hint', { line }).catch(() => undefined);
-    if (reply !== undefined && field.value === line) use(reply);
+    const reply = await act('command-hint', { line }).catch(() => NO_HINT);
+    if (field.value === line) use(reply);
   };
   const update = () => {
     clearTimeout(timer);
@@ -44,7 +48,11 @@ export function consoleHints(field: HTMLInputElement) {
     const isAtWord = field.selectionStart === field.value.length && /\S$/.test(field.value);
     if (event.key !== 'Tab' || event.shiftKey || !isAtWord) return;
     event.preventDefault();
-    withHint(({ begun, completions }) => complete(field.value, begun, commonStart(completions)));
+    withHint(({ begun, completions }) => {
+      const word = commonStart(completions);
+      if (word.length > begun.length) complete(field.value, begun, word);
+      else next.focus();
+    });
   });
   return { element, update };
 }

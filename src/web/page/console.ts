@@ -23,7 +23,8 @@ export function showConsole(main: HTMLElement, { failed, mayWrite }: Viewer) {
   const database = databaseField();
   const field = input({ placeholder: 'SET greeting hello', required: true, autocapitalize: 'off' });
   const replies = el('section', { class: 'panel replies', role: 'log', hidden: true });
-  const hints = consoleHints(field);
+  const run = el('button', {}, 'Run');
+  const hints = consoleHints(field, run);
   let at = typed.length;
   field.addEventListener('keydown', (event) => {
     const step = STEPS[event.key];
@@ -53,7 +54,7 @@ export function showConsole(main: HTMLElement, { failed, mayWrite }: Viewer) {
       submit,
       el('label', {}, 'Database', database),
       el('label', { class: 'wide' }, 'Command', field),
-      el('button', {}, 'Run'),
+      run,
     ),
     hints.element,
     replies,

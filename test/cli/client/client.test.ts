@@ -83,6 +83,18 @@ test('completes commands, subcommands and options', () => {
 });
 
 test.each([
+  ['SET mode e', []],
+  ['SET e', []],
+  ['SET k v EX e', []],
+  ['SET "a b" e', []],
+  ['SET "a b" v e', ['ex ', 'exat ']],
+  ['ZADD z n', ['nx ']],
+  ['HEXPIRE h 5 f', ['fields ']],
+  ['SORT l GET a g', ['get ']],
+  ['FT.CREATE i SCHEMA f nu', ['numeric ']],
+])('%s is completed to %j', (line, words) => expect(complete(line)[0]).toEqual(words));
+
+test.each([
   ['-u redis://app:ab/cd+e=@h:7', { user: 'app', password: 'ab/cd+e=', host: 'h', port: 7 }],
   ['-u redis://:1#?@b@h', { user: '', password: '1#?@b', host: 'h' }],
   ['-u redis://%ff@h', { password: Buffer.of(255) }],

@@ -37,6 +37,10 @@ describeUi('the console', (ui) => {
     expect(await field.inputValue()).toBe(`hincrbyfloat "${MARKUP}" `);
     await field.press('Tab');
     expect(await page.evaluate('document.activeElement.textContent')).toBe('Run');
+    await field.fill('SET mode e');
+    await field.press('Tab');
+    await expect.poll(() => page.evaluate('document.activeElement.textContent')).toBe('Run');
+    expect(await field.inputValue()).toBe('SET mode e');
     await run('PING');
     expect(await page.locator('.hints').innerText()).toBe('');
   });

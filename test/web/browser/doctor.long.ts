@@ -19,6 +19,7 @@ describeUi("the doctor's findings", (ui) => {
     await ui.look('banner');
     await page.getByRole('link', { name: 'Details' }).click();
     await page.getByText('Bring the replicas back').waitFor();
+    expect(await page.locator('#banner').isVisible()).toBe(false);
     if (ui.isCluster) await page.getByText('<img/id=injected>').waitFor();
     await ui.look('findings');
     server.call('CONFIG', 'SET', 'min-replicas-to-write', 0);
@@ -37,7 +38,7 @@ describeUi("the doctor's findings", (ui) => {
     mkdirSync(join(dir, 'dump.rdb'));
     await run('BGSAVE');
     await expect.poll(info).toContain('rdb_last_bgsave_status:err');
-    await ui.page.goto(`http://127.0.0.1:${server.httpPort}`);
+    await ui.page.goto(`http://127.0.0.1:${server.httpPort}/#keys`);
     await ui.page.locator('#banner', { hasText: 'MISCONF' }).waitFor();
     await ui.look('misconf');
     server.call('CONFIG', 'SET', 'save', '');

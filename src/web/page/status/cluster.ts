@@ -5,8 +5,6 @@ import type { ClusterFacts } from '../../contract/status.js';
 import { el, table } from '../dom.js';
 
 const SHOWN_RANGES = 6;
-/** EXPLAIN says so of the topology alone, which would contradict the doctor's findings above. */
-const NO_PROBLEMS = 'No problems were found.';
 const SLOTS = 16384;
 /** Hues in degrees. Stepping by the golden angle keeps any number of neighbours distinct. */
 const FIRST_HUE = 250;
@@ -68,9 +66,8 @@ export function cluster(facts: ClusterFacts | null): HTMLElement | null {
     'section',
     { class: 'panel below' },
     el('h2', {}, 'Cluster'),
-    ...facts.explanation
-      .filter((line) => line !== NO_PROBLEMS)
-      .map((sentence) => el('p', {}, sentence)),
+    // The other sentences are problems, which the doctor's findings have above.
+    ...facts.explanation.slice(0, 1).map((summary) => el('p', {}, summary)),
     el(
       'div',
       { class: 'slots', role: 'img', 'aria-label': 'All slots, in the colours of their masters' },
