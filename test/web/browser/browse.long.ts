@@ -143,6 +143,9 @@ describeUi('browsing keys', (ui) => {
     for (const list of await page.locator('.top section').all())
       expect(new Set(await list.getByRole('link').allInnerTexts()).size).toBe(20);
     await ui.look('top');
+    await page.setViewportSize({ width: 390, height: 800 });
+    const size = await biggest.getByRole('cell').last().boundingBox();
+    expect(size.x + size.width).toBeLessThan(380);
     await biggest.getByRole('link').first().click();
     await page.locator('.value').getByRole('heading', { name: MARKUP }).waitFor();
     expect(page.url()).toContain('db=0');
