@@ -23,6 +23,8 @@ export CI_SCRATCH CI_TEST_LOG="$CI_SCRATCH/tests.jsonl"
 export REDIS_6_SERVER=${REDIS_6_SERVER:-$CI_SCRATCH/redis-6.2/bin/redis-server}
 export REDIS_7_2_SERVER=${REDIS_7_2_SERVER:-$CI_SCRATCH/redis-7.2/bin/redis-server}
 export REDIS_7_4_SERVER=${REDIS_7_4_SERVER:-$CI_SCRATCH/redis-7.4/bin/redis-server}
+export REDIS_8_6_SERVER=${REDIS_8_6_SERVER:-$CI_SCRATCH/redis-8.6/bin/redis-server}
+export VALKEY_9_0_SERVER=${VALKEY_9_0_SERVER:-$CI_SCRATCH/valkey-9.0/bin/valkey-server}
 export REDIS_8_SERVER=${REDIS_8_SERVER:-$CI_SCRATCH/redis-server/bin/redis-server}
 export VALKEY_SERVER=${VALKEY_SERVER:-$CI_SCRATCH/valkey-server/bin/valkey-server}
 

@@ -9,7 +9,7 @@ import { untilNul } from '../text/c-string.js';
 const QUOTED_MAX = 128;
 
 export function badSubcommand({ args, emulation }: Call): ReplyError {
-  const isRedis6 = emulation?.server.series.startsWith('6.');
+  const isRedis6 = emulation?.is('before redis 7.0');
   return new ReplyError(badSubcommandText(args, isRedis6 ? 'Unknown' : 'unknown'));
 }
 

@@ -27,6 +27,8 @@ it.each([
   ['redis 6.2', 'OBJECT FREQ', 'Try OBJECT HELP'],
   ['redis 6.2', 'OBJECT ENCODING z', 'ziplist'],
   ['redis 6.2', 'SETEX k 0 v', 'time in setex'],
+  ['redis 7.2', 'CONFIG SET maxmemory 1; MULTI; TYPE z', '-OOM'],
+  ['valkey 8.0', 'EVALSHA 0000000000000000000000000000000000000000 0', /No matching script\.$/],
   ['redis 8.8', 'RPUSH l ""; SORT l', "can't be converted"],
   ['valkey 9.1', 'RPUSH l a; SET w_a " 1"; SORT l BY w_*', "can't be converted"],
   ['valkey 9.1', 'ZADD z 0x10 a', 'not a valid float'],
@@ -36,8 +38,8 @@ it.each([
     const { client } = await start(options, DATA);
     return (await Promise.all(requests.split('; ').map((line) => say(client, line)))).at(-1);
   };
-  expect(await lastReply({ emulate })).toContain(expected);
-  expect(await lastReply({ 'redis-version': '6.2.0' })).not.toContain(expected);
+  expect(await lastReply({ emulate })).toMatch(expected);
+  expect(await lastReply({ 'redis-version': '6.2.0' })).not.toMatch(expected);
 });
 
 it.each([

@@ -1,4 +1,6 @@
 /** The file of this name in test/interchange compares with the real servers. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { Opened } from '../support/opened.js';
 
@@ -53,11 +55,27 @@ it("lets the user's directives win, and keeps respd's own", async () => {
   expect(await ask('CONFIG GET lazyfree-lazy-expire hit-ratio-estimation')).toMatch(/no.*yes/s);
 });
 
-it("gives Redis 6.2's channels to new users, but not to stored ones", async () => {
-  const { run, server } = await start('redis 6.2', { user: [['news', '&news'], ['none']] });
-  await run('ACL SETUSER fresh');
-  const open = server.call('ACL', 'LIST').filter((line) => line.includes('&*'));
-  expect(open.map((line) => line.split(' ')[1])).toEqual(['default', 'fresh']);
+it.each(['redis 6.2', 'azure-cache'])(
+  'under %s, a user gets all channels unless its rules name some',
+  async (emulate) => {
+    const lines = ['news &news', 'none resetchannels', 'plain on ~*'];
+    const aclfile = join(opened.folder(), 'users.acl');
+    writeFileSync(aclfile, lines.map((line) => `user ${line}\n`).join(''));
+    for (const options of [{ user: lines }, { aclfile }]) {
+      const { server } = await start(emulate, options);
+      server.call('ACL', 'SETUSER', 'fresh');
+      const open = server.call('ACL', 'LIST').filter((line) => line.includes('&*'));
+      expect(open.map((line) => line.split(' ')[1])).toEqual(['default', 'fresh', 'plain']);
+    }
+  },
+);
+
+it('does not give channels to a user that was saved without any', async () => {
+  const aclfile = join(opened.folder(), 'users.acl');
+  writeFileSync(aclfile, '');
+  await opened.start({ aclfile }, ['ACL SETUSER u on', 'ACL SAVE']);
+  const { server } = await start('redis 6.2', { aclfile });
+  expect(server.call('ACL', 'LIST').at(-1)).toMatch(/^user u .*resetchannels -@all$/);
 });
 
 it('rewrites only what differs from the emulated defaults', async () => {

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { createCluster, createSentinels } from '../../src/index.js';
 import { HOSTED_SERVICES } from '../../src/server/config/hosted-services.js';
 import { Opened } from '../support/opened.js';
-import { say } from '../support/resp-client.js';
+import { plain, say } from '../support/resp-client.js';
 import { Visitor } from '../web/visitor.js';
 
 const opened = new Opened();
@@ -91,7 +91,7 @@ it.each([
     service: 'upstash',
     program: (redis) => redis.set('page', Buffer.alloc(11 * 1024 * 1024)),
     error: 'max request size exceeded',
-    warning: 'Upstash (Redis 8.2) refuses SET of this size',
+    warning: 'Upstash (Redis 8.4) refuses SET of this size',
   },
 ])('a program that is reported to fail on $service fails only under it', async (report) => {
   await report.program(opened.redis(await opened.server()));
@@ -102,7 +102,7 @@ it.each([
 });
 
 const IN_SCRIPT = 'EVAL "return redis.call(unpack(ARGV))" 1 k';
-const MEMBERS = ' m'.repeat(3998);
+const MEMBERS = ' m'.repeat(39_998);
 const LONGEST_KEY = 'k'.repeat(32 * 1024);
 
 it.each([
@@ -110,20 +110,28 @@ it.each([
   ['elasticache 6.2', 'Unknown subcommand', 'ACL SETUSER u', 'SELECT 1'],
   ['elasticache valkey 7.2', 'unknown command', 'JSON.MERGE k $ 1', 'JSON.SET k $ 1'],
   ['elasticache-serverless', 'Unknown Redis command', `${IN_SCRIPT} KEYS *`, 'SCAN 0'],
-  ['elasticache-serverless', 'at most 3999', `SADD s m${MEMBERS}`, `SADD s${MEMBERS}`],
+  ['elasticache-serverless', 'at most 39999', `SADD s m${MEMBERS}`, `SADD s${MEMBERS}`],
   ['memorydb', 'not allowed in cluster mode', 'SELECT 1', 'SELECT 0'],
   ['memorydb', 'CROSSSLOT', 'MGET a b', 'MGET {a}1 {a}2'],
   ['memorydb', 'CROSSSLOT', `${IN_SCRIPT} DEL a b`, `${IN_SCRIPT} DEL k {k}2`],
   ['azure-managed-redis', 'CROSSSLOT', 'SUNION a b', 'MSET a 1 b 2'],
   ['azure-managed-redis', 'out of range', 'COPY a {a}2 DB 1', 'COPY a {a}2 DB 0'],
+  ['azure-managed-redis-non-clustered', 'out of range', 'SELECT 1', 'SUNION a b'],
+  ['elasticache:9', 'unknown command', 'FT.TAGVALS i f', 'FT.CREATE i SCHEMA t TEXT'],
+  ['elasticache-serverless:9', 'unknown command', 'KEYS *', 'SELECT 1023'],
   ['azure-cache', 'wrong number', 'LPOP l 2', 'LPOP l'],
   ['azure-cache', 'wrong number', 'HELLO', 'HELLO 2'],
   ['azure-cache', 'Invalid stream ID', 'XRANGE s (1 +', 'XRANGE (s 1 +'],
   ['azure-cache', 'syntax error', 'SET k v GET', 'SET k v KEEPTTL'],
   ['azure-cache', 'syntax error', 'ZRANGE z 0 1 REV', 'ZRANGE z 0 1 WITHSCORES'],
+  ['azure-cache', 'unknown command `MODULE`', 'MODULE LIST', 'PING'],
+  ['memorystore', "unknown command 'MODULE'", 'MODULE LIST', 'SPUBLISH c m'],
+  ['memorystore', 'unknown command', 'OBJECT HELP', 'MONITOR'],
   ['memorystore', 'unknown subcommand', 'CLIENT PAUSE 0', 'CLIENT SETNAME a'],
   ['upstash', 'out of range', `${IN_SCRIPT} SELECT 1`, 'SUNION a b'],
-  ['upstash', 'unknown command', 'MSETEX 1 a 1', 'SET a 1 IFEQ 0'],
+  ['upstash', 'unknown command', 'XNACK s g FAIL IDS 1 1-1', 'MSETEX 1 a 1'],
+  ['upstash 8.2', 'unknown command', 'SORT l', 'SUNIONCARD 1 a'],
+  ['upstash', 'unknown command', 'LCS a b', 'ARSET a 0 v'],
   ['upstash', 'supports only', 'CONFIG SET hz 5', 'CONFIG SET notify-keyspace-events KEA'],
   ['upstash', 'max key size', `GET k${LONGEST_KEY}`, `GET ${LONGEST_KEY}`],
 ])('%s replies "%s" only to the request that breaks a rule', async (service, error, bad, good) => {
@@ -140,6 +148,36 @@ it('discards a transaction across slots, and runs the next', async () => {
   expect(await ask('EXEC')).toContain('CROSSSLOT');
   await run('MULTI', 'SET c 1', 'PING', 'SET {c}2 1', 'EXEC');
   expect(server.keys()).toEqual(['c', '{c}2']);
+});
+
+it.each([
+  ['elasticache-serverless', 'not supported inside transaction', 'EXECABORT'],
+  ['elasticache-serverless:9', 'QUEUED', '[:1]'],
+])('%s answers a script in a transaction with "%s"', async (service, queued, executed) => {
+  const { ask, run } = await start(service);
+  await run('MULTI');
+  expect(await ask('EVAL "return 1" 1 k')).toContain(queued);
+  expect(await ask('EXEC')).toContain(executed);
+});
+
+it('Upstash refuses KEYS in a database of more than 100,000 keys', async () => {
+  const { ask, run, server } = await start('upstash', { debugArena: false });
+  server.call('EVAL', "for i = 1, 100000 do redis.call('SET', i, '') end", 0);
+  await run('KEYS 7', 'SET k v');
+  expect(await ask('KEYS 7')).toContain('total number of keys is too large');
+});
+
+it("Upstash's flag is accepted over RESP, and is not stored", async () => {
+  const { client, server } = await start('upstash');
+  const script = '#!lua flags=allow-key-locking\nreturn 1';
+  const library = `#!lua name=l
+redis.register_function{function_name='f', flags={'allow-key-locking'}, callback=function() end}`;
+  expect(plain(await client.send('EVAL', script, 0))).toBe(':1');
+  const sha = plain(await client.send('SCRIPT', 'LOAD', script));
+  expect(plain(await client.send('EVALSHA', sha, 0))).toBe(':1');
+  expect(plain(await client.send('FUNCTION', 'LOAD', library))).toBe('l');
+  expect(String(server.call('FUNCTION', 'LIST', 'WITHCODE'))).not.toContain('key-locking');
+  expect((await (await start('redis 8.4')).client.send('EVAL', script, 0)).kind).toBe('error');
 });
 
 it('Valkey 7.2 keeps what Valkey 8 has changed', async () => {
@@ -160,8 +198,8 @@ describe.each(HOSTED_SERVICES)('under $title', (service) => {
 
   it('the row names only commands that exist', async () => {
     const { server } = await start(emulate);
-    const { backported, disabled, kept, oneSlotExcept } = service;
-    const names = [disabled, kept, oneSlotExcept, backported?.commands]
+    const { backported = {}, disabled, kept, notInTransaction, oneSlotExcept } = service;
+    const names = [disabled, kept, notInTransaction, oneSlotExcept, ...Object.values(backported)]
       .join(' ')
       .match(/[^\s*]*\w/g);
     expect(names.filter((name) => !server.call('COMMAND', 'INFO', name)[0])).toEqual([]);

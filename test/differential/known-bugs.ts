@@ -127,6 +127,12 @@ const KNOWN_BUGS: readonly KnownBug[] = [
     hits: (words) => words[2] !== 'FIELDS',
   },
   {
+    requests: /^HPERSIST /,
+    what: 'The error for a key of another type follows the header of an array.',
+    before: { Valkey: '9.1' },
+    hits: always,
+  },
+  {
     requests: /^CONFIG GET /,
     what: 'notify-keyspace-events is shown without n, o and c if it has A.',
     before: { Redis: '8.12', Valkey: UNFIXED },

@@ -14,6 +14,7 @@ const OTHER_IN_REDIS_6 =
   /pcall\('NOSUCH|^error\(\{|missing|created|^return \($|type\((print|os|dofile|server)|\(_G\)|\{(double|big_number|verbatim_string) =/;
 const OTHER_DIRECTIVES = {
   'Redis 6.2': /^(replicaof|repl-diskless-sync)$/,
+  'Valkey 9.0': /^(dynamic-hz|io-threads-do-reads|log-format|syslog-ident)$/,
   'Valkey 9.1':
     /^(dynamic-hz|io-threads-do-reads|log-format|syslog-ident|tls-auto-reload-interval)$/,
 };

@@ -94,7 +94,7 @@ const KNOWN = new RegExp(
     'queued: (script debug|module )',
     // Malformed requests that the real server overlooks.
     '(6.2|7.0|7.2) \\w+: bit(count|pos) [^k]',
-    '9.1 \\w+: (client unblock 1 \\w+|cluster setslot 1 STABLE) ',
+    '9.[01] \\w+: (client unblock 1 \\w+|cluster setslot 1 STABLE) ',
   ].join('|'),
 );
 const CALL = 'local r = redis.pcall(unpack(ARGV)) return type(r) == "table" and r.err and r or 1';

@@ -14,7 +14,9 @@ export const RELEASES = {
   REDIS_6_SERVER: 'Redis 6.2',
   REDIS_7_2_SERVER: 'Redis 7.2',
   REDIS_7_4_SERVER: 'Redis 7.4',
+  REDIS_8_6_SERVER: 'Redis 8.6',
   REDIS_8_SERVER: 'Redis 8.8',
+  VALKEY_9_0_SERVER: 'Valkey 9.0',
   VALKEY_SERVER: 'Valkey 9.1',
 } as const;
 

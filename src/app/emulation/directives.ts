@@ -3,28 +3,25 @@
  * only respd has configure the test and not the application, so they are unlisted but keep working.
  * CONFIG GET also shows whatever the user has set at startup.
  */
-import { isAtLeast } from '../../platform/version.js';
-import type { Availability } from '../../server/api/declaration.js';
 import type { CommandTable } from '../../server/command-table/command-table.js';
 import { findDirective } from '../../server/config/directives/index.js';
+import { isAmong, requirementOf, type Since } from '../../server/config/server-versions.js';
 import type { EmulatedServer } from '../../server/config/types/emulated-server.js';
-import { isAvailable, requirementOf } from './availability.js';
 import { rewriteReplies } from './rewriting.js';
 
 /** Matches any of some names, in which `*` is a wildcard. */
 const anyOf = (names: string) =>
   new RegExp(`^(${names.replaceAll('*', '.*').replace(/\s+/g, '|')})$`, 'i');
-const inValkey = (since: string): Availability => ({ since, onlyIn: 'valkey' });
 
 const OWN = anyOf(`http-* rdb-version rdb-stream-backlen rdb-repair-streams backup*
   keep-previous-files replica-refuse-empty-master value-compression* hit-ratio-estimation
   json-max-write-steps json-replay-dialect cluster-one-host cluster-query-*
   requirepass-file masterauth-file tls-*-pass-file`);
 /** The first match counts. Otherwise a directive's own `since` does. */
-const ADDED: readonly [Availability, RegExp][] = [
-  [{ since: '7.2' }, anyOf('locale-collate set-max-listpack-* cluster-ping-interval *-nodename')],
+const ADDED: readonly [Since, RegExp][] = [
+  ['redis 7.2', anyOf('locale-collate set-max-listpack-* cluster-ping-interval *-nodename')],
   [
-    { since: '7.0' },
+    'redis 7.0',
     anyOf(`bind-source-addr socket-mark-id shutdown-* loading-process-* appenddirname
       aof-timestamp-enabled aof-disable-auto-gc repl-diskless-sync-max-replicas enable-*
       propagation-error-behavior replica-ignore-disk-write-errors maxmemory-clients *-listpack-*
@@ -32,19 +29,19 @@ const ADDED: readonly [Availability, RegExp][] = [
       cluster-port cluster-allow-pubsubshard-when-down cluster-link-sendbuf-limit
       cluster-announce-hostname cluster-preferred-endpoint-type`),
   ],
-  [{ since: '7.4', valkeySince: '8.0' }, anyOf('hide-user-data-from-log *-cpulist max-new-*')],
-  [{ since: '8.2', valkeySince: '8.0' }, anyOf('cluster-slot-stats-enabled prefetch-batch-*')],
-  [{ since: '8.6', valkeySince: '9.0' }, anyOf('tls-auth-clients-user')],
-  [{ since: '8.0' }, anyOf('repl-rdb-channel vset-*')],
-  [{ since: '8.4' }, anyOf('lazyexpire-nested-* cluster-slot-migration-*')],
-  [{ since: '8.6' }, anyOf('stream-idmp-*')],
+  ['redis 7.4, valkey 8.0', anyOf('hide-user-data-from-log *-cpulist max-new-*')],
+  ['redis 8.2, valkey 8.0', anyOf('cluster-slot-stats-enabled prefetch-batch-*')],
+  ['redis 8.6, valkey 9.0', anyOf('tls-auth-clients-user')],
+  ['redis 8.0', anyOf('repl-rdb-channel vset-*')],
+  ['redis 8.4', anyOf('lazyexpire-nested-* cluster-slot-migration-*')],
+  ['redis 8.6', anyOf('stream-idmp-*')],
   [
-    inValkey('8.0'),
+    'valkey 8.0',
     anyOf('unixsocketgroup availability-zone primary* *-insecure-api cluster-announce-client-ip*'),
   ],
-  [inValkey('8.1'), anyOf('log-format rdb-version-check import-mode commandlog-*')],
-  [inValkey('9.0'), anyOf('cluster-databases cluster-manual-* cluster-announce-client-*')],
-  [inValkey('9.1'), anyOf('tls-auto-reload-interval')],
+  ['valkey 8.1', anyOf('log-format rdb-version-check import-mode commandlog-*')],
+  ['valkey 9.0', anyOf('cluster-databases cluster-manual-* cluster-announce-client-*')],
+  ['valkey 9.1', anyOf('tls-auto-reload-interval')],
 ];
 /** By the prefix of their directives. */
 const MODULES = new Map([
@@ -57,11 +54,11 @@ const POLICIES =
   'argument(s) must be one of the following: volatile-lru, volatile-lfu, volatile-random, ' +
   'volatile-ttl, allkeys-lru, allkeys-lfu, allkeys-random, noeviction';
 const EVENTS = "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.";
-const VALUES: readonly [Availability, name: string, RegExp, reason: string][] = [
-  [{ since: '8.6' }, 'maxmemory-policy', /-lrm$/i, POLICIES],
-  [{ since: '7.0' }, 'notify-keyspace-events', /n/, EVENTS],
-  [{ since: '8.2' }, 'notify-keyspace-events', /[oc]/, EVENTS],
-  [{ since: '8.8' }, 'notify-keyspace-events', /[aSTIV]/, EVENTS],
+const VALUES: readonly [Since, name: string, RegExp, reason: string][] = [
+  ['redis 8.6', 'maxmemory-policy', /-lrm$/i, POLICIES],
+  ['redis 7.0', 'notify-keyspace-events', /n/, EVENTS],
+  ['redis 8.2', 'notify-keyspace-events', /[oc]/, EVENTS],
+  ['redis 8.8', 'notify-keyspace-events', /[aSTIV]/, EVENTS],
 ];
 const FAILED = /^ERR CONFIG SET failed \(possibly related to argument '.*?'\) - (.*)/;
 
@@ -87,7 +84,7 @@ export function emulateDirectives(
       for (let i = 2; i + 1 < args.count; i += 2)
         refusal ??= refusalOf(args.text(i), args.text(i + 1), server, warn);
       const reply = refusal === undefined ? run() : { type: '-', text: refusal };
-      if (reply?.type !== '-' || isAtLeast(server.series, '7.0')) return reply;
+      if (reply?.type !== '-' || isAmong(server, 'redis 7.0')) return reply;
       return { type: '-', text: redis6Error(reply.text!, args.text(2), args.text(3)) };
     });
 }
@@ -100,8 +97,8 @@ function needOf(name: string, server: EmulatedServer): string | undefined {
   if (module !== undefined && !server.modules.includes(module))
     return `It needs the ${module} module.`;
   const since = module === undefined ? (known.listedSince ?? '1.0') : '8.0';
-  const feature = ADDED.find(([, names]) => names.test(name))?.[0] ?? { since };
-  return isAvailable(feature, server) ? undefined : requirementOf(feature);
+  const feature: Since = ADDED.find(([, names]) => names.test(name))?.[0] ?? `redis ${since}`;
+  return isAmong(server, feature) ? undefined : requirementOf(feature);
 }
 
 function refusalOf(
@@ -117,7 +114,7 @@ function refusalOf(
   }
   for (const [feature, directive, pattern, reason] of VALUES) {
     const [part] = (directive === name.toLowerCase() && pattern.exec(value)) || [];
-    if (part === undefined || isAvailable(feature, server)) continue;
+    if (part === undefined || isAmong(server, feature)) continue;
     warn(`${directive} with '${part}'`, requirementOf(feature));
     return `ERR CONFIG SET failed (possibly related to argument '${name}') - ${reason}`;
   }

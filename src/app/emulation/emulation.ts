@@ -13,7 +13,7 @@
  * The error stays the server's own, because clients match it. A warning tells once for each feature
  * which release has it.
  */
-import { isAtLeast, versionNumber } from '../../platform/version.js';
+import { versionNumber } from '../../platform/version.js';
 import type { Args } from '../../resp/args.js';
 import { wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -23,8 +23,13 @@ import { type Command, type CommandListing, fitsArity } from '../../server/api/c
 import { type EmulationApi, isWebUi, WEB_LIBRARY } from '../../server/api/emulation.js';
 import { Trait } from '../../server/api/traits.js';
 import type { CommandTable, RegisteredCommand } from '../../server/command-table/command-table.js';
+import {
+  isAmong,
+  requirementOf,
+  TITLES,
+  type Versions,
+} from '../../server/config/server-versions.js';
 import type { EmulatedServer } from '../../server/config/types/emulated-server.js';
-import { isAvailable, requirementOf, TITLES } from './availability.js';
 import { emulateDirectives } from './directives.js';
 import { type ErrorTexts, errorTextsOf } from './error-texts.js';
 import { FORMS, type Form, unknownInRule } from './forms.js';
@@ -84,7 +89,7 @@ export class Emulation implements EmulationApi {
     this.reworded = emulateReplies(parts.commands, server);
     if (server.shuffle) shuffleReplies(parts.commands, server, () => this.tellSeed());
     const forms = new Map<string, Form[]>([[SETUSER, []]]);
-    for (const form of FORMS.filter((one) => !isAvailable(one, server)))
+    for (const form of FORMS.filter(({ since }) => !isAmong(server, since)))
       for (const name of form.commands.split(' '))
         forms.set(name, [...(forms.get(name) ?? []), form]);
     for (const command of parts.commands.everything)
@@ -101,9 +106,7 @@ export class Emulation implements EmulationApi {
     const rules = serviceRules(command, server, this.parts.isCluster);
     const options = missingOptions(command, server);
     const abortsTransaction =
-      server.product === 'valkey' &&
-      isAtLeast(server.series, '9.0') &&
-      NOT_IN_VALKEY_TRANSACTIONS.includes(command.fullName);
+      isAmong(server, 'valkey 9.0') && NOT_IN_VALKEY_TRANSACTIONS.includes(command.fullName);
     const differs = need || forms || abortsTransaction || options.keywords.size + rules.length > 0;
     if (!differs && !command.isRestricted) return;
     const difference = { ...options, need, forms: forms ?? [], rules, abortsTransaction };
@@ -143,8 +146,12 @@ export class Emulation implements EmulationApi {
         'redis.VALKEY_VERSION_NUM': versionNumber(version),
       };
     }
-    const missing = ['server', ...(isAtLeast(version, '7.0') ? [] : LUA_OF_REDIS_7)];
+    const missing = ['server', ...(this.is('redis 7.0') ? [] : LUA_OF_REDIS_7)];
     return Object.fromEntries(missing.map((name) => [name, undefined]));
+  }
+
+  is(versions: Versions): boolean {
+    return isAmong(this.server, versions);
   }
 
   appliesTo(client: ClientApi): boolean {
@@ -211,8 +218,7 @@ export class Emulation implements EmulationApi {
       this.warn(command, '', need);
       return 'unknown';
     }
-    const needsArgument =
-      GETKEYS.includes(command.fullName) && !isAtLeast(this.server.series, '7.2');
+    const needsArgument = GETKEYS.includes(command.fullName) && this.is('before redis 7.2');
     if (needsArgument && args.count < 4) return 'arity';
     if (args.count <= maxArgs) return undefined;
     for (const keyword of keywords.keys())
@@ -222,7 +228,7 @@ export class Emulation implements EmulationApi {
 
   /** Before Redis 7, a container looks up its subcommand only when it runs. */
   private isCheckedByContainer({ parent }: Command): boolean {
-    return parent !== undefined && !this.needOf(parent) && !isAtLeast(this.server.series, '7.0');
+    return parent !== undefined && !this.needOf(parent) && this.is('before redis 7.0');
   }
 
   private run(call: Call, handler: (call: Call) => void, difference: Difference): void {
@@ -248,7 +254,7 @@ export class Emulation implements EmulationApi {
     for (const form of forms) {
       const error = form.error(call, this.texts);
       if (!error) continue;
-      this.warn(command, form.about, requirementOf(form));
+      this.warn(command, form.about, requirementOf(form.since));
       return error;
     }
     if (command.fullName !== SETUSER) return undefined;

@@ -1,9 +1,9 @@
 /** The errors for unknown and forbidden commands, which each server words in its own way. */
 
 import { badSubcommandText } from '../../commands/bad-subcommand.js';
-import { isAtLeast } from '../../platform/version.js';
 import type { Args } from '../../resp/args.js';
 import { unknownSubcommand } from '../../server/command-table/command-table.js';
+import { isAmong } from '../../server/config/server-versions.js';
 import type { EmulatedServer } from '../../server/config/types/emulated-server.js';
 import { unknownCommand } from '../../server/execution/gate.js';
 import { SCRIPT_ERRORS } from '../../server/scripting/script-calls.js';
@@ -52,8 +52,9 @@ const VALKEY: ErrorTexts = {
   },
 };
 
-export function errorTextsOf({ product, series }: EmulatedServer): ErrorTexts {
-  if (product === 'valkey') return { ...VALKEY, namesSubcommandInScript: isAtLeast(series, '9.1') };
-  if (isAtLeast(series, '8.6')) return REDIS_8_6;
-  return isAtLeast(series, '7.0') ? REDIS_7 : REDIS_6;
+export function errorTextsOf(server: EmulatedServer): ErrorTexts {
+  if (server.product === 'valkey')
+    return { ...VALKEY, namesSubcommandInScript: isAmong(server, 'valkey 9.1') };
+  if (isAmong(server, 'redis 8.6')) return REDIS_8_6;
+  return isAmong(server, 'redis 7.0') ? REDIS_7 : REDIS_6;
 }

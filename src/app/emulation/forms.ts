@@ -6,10 +6,11 @@ import { REDIS_MAX_EXPIRY_MS } from '../../commands/hash/field-list.js';
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR, wrongArity } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
-import type { Availability } from '../../server/api/declaration.js';
+import type { Since } from '../../server/config/server-versions.js';
 import type { ErrorTexts } from './error-texts.js';
 
-export interface Form extends Availability {
+export interface Form {
+  readonly since: Since;
   /** Full names, separated by spaces. */
   readonly commands: string;
   /** Follows the command's name in a warning. */
@@ -22,24 +23,20 @@ const SYNTAX = SYNTAX_ERROR.text;
 const BAD_STREAM_ID = 'ERR Invalid stream ID specified as stream command argument';
 const FIELD_EXPIRY = 'hexpire hpexpire hexpireat hpexpireat';
 const VALKEY_TYPES = /^(string|list|set|zset|hash|stream|ReJSON-RL|bloomfltr)$/i;
-const IN_REDIS_7 = { since: '7.0' };
-const IN_REDIS_7_4 = { since: '7.4', valkeySince: '8.0' };
 const IN_SCRIPT = {
   about: 'in a script',
   error: ({ inScript }: Call, texts: ErrorTexts) => inScript && `ERR ${texts.inScript.forbidden}`,
 };
 
-const inValkey = (since: string): Availability => ({ since, onlyIn: 'valkey' });
-
 export const FORMS: readonly Form[] = [
   {
-    ...IN_REDIS_7,
+    since: 'redis 7.0',
     commands: 'set',
     about: 'with both NX and GET',
     error: ({ args }) => args.indexOf('NX', 3) > 0 && args.indexOf('GET', 3) > 0 && SYNTAX,
   },
   {
-    since: '8.4',
+    since: 'redis 8.4',
     commands: 'set',
     about: 'with a further condition after IFEQ',
     error({ args }) {
@@ -50,7 +47,7 @@ export const FORMS: readonly Form[] = [
     },
   },
   {
-    since: '8.4',
+    since: 'redis 8.4',
     commands: `${FIELD_EXPIRY} hgetex hsetex`,
     about: 'with an option after the fields',
     error({ args, command }, texts) {
@@ -61,7 +58,7 @@ export const FORMS: readonly Form[] = [
   },
   {
     // Redis 8 has its own errors for this (`strictFieldExpiry`).
-    ...inValkey('9.0'),
+    since: 'valkey 9.0',
     commands: FIELD_EXPIRY,
     about: 'with several conditions',
     error: ({ args, follows }) =>
@@ -70,8 +67,7 @@ export const FORMS: readonly Form[] = [
       'ERR Mandatory argument FIELDS is missing or not at the right position',
   },
   {
-    since: '6.0',
-    onlyIn: 'redis',
+    since: 'redis 6.0, not valkey',
     commands: 'scan',
     about: 'with an unknown TYPE',
     error({ args }) {
@@ -82,13 +78,13 @@ export const FORMS: readonly Form[] = [
     },
   },
   {
-    ...inValkey('8.0'),
+    since: 'valkey 8.0',
     commands: 'bitcount',
     about: 'with a start and no end',
     error: ({ args }) => args.count === 3 && SYNTAX,
   },
   {
-    ...IN_REDIS_7,
+    since: 'redis 7.0',
     commands:
       'geodist georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch ' +
       'geosearchstore',
@@ -98,7 +94,7 @@ export const FORMS: readonly Form[] = [
       'ERR unsupported unit provided. please use m, km, ft, mi',
   },
   {
-    ...IN_REDIS_7_4,
+    since: 'redis 7.4, valkey 8.0',
     commands: 'sort sort_ro',
     about: 'with a BY or GET pattern in a cluster',
     error({ args, server }) {
@@ -107,7 +103,7 @@ export const FORMS: readonly Form[] = [
     },
   },
   {
-    since: '7.2',
+    since: 'redis 7.2',
     commands: 'client|setname',
     about: 'with a NUL byte',
     error: ({ args }) =>
@@ -115,7 +111,7 @@ export const FORMS: readonly Form[] = [
       'ERR Client names cannot contain spaces, newlines or special characters.',
   },
   {
-    ...inValkey('9.0'),
+    since: 'valkey 9.0',
     commands: FIELD_EXPIRY,
     about: 'with a time after the year 4199',
     error({ args, command: { fullName }, follows, now }) {
@@ -127,20 +123,20 @@ export const FORMS: readonly Form[] = [
     },
   },
   {
-    ...IN_REDIS_7,
+    since: 'redis 7.0',
     commands: 'xgroup|create',
     about: 'with several options',
     error: ({ args }, texts) =>
       args.count > 6 && args.indexOf('ENTRIESREAD', 5) < 0 && texts.subcommand(args),
   },
   {
-    ...IN_REDIS_7,
+    since: 'redis 7.0',
     commands: 'xadd',
     about: 'with an ID that ends in -*',
     error: ({ args }) => addedId(args).endsWith('-*') && BAD_STREAM_ID,
   },
   {
-    ...IN_REDIS_7_4,
+    since: 'redis 7.4, valkey 8.0',
     commands: 'xread',
     about: 'with the ID +',
     error({ args }) {
@@ -149,7 +145,7 @@ export const FORMS: readonly Form[] = [
     },
   },
   {
-    ...IN_REDIS_7_4,
+    since: 'redis 7.4, valkey 8.0',
     commands: 'xread xreadgroup',
     about: 'with BLOCK in a script',
     error: ({ args, inScript }) =>
@@ -157,15 +153,19 @@ export const FORMS: readonly Form[] = [
       hasBlock(args) &&
       `ERR ${args.text(0)} command is not allowed with BLOCK option from scripts`,
   },
-  { ...IN_SCRIPT, since: '7.2', commands: 'blpop brpop brpoplpush blmove bzpopmin bzpopmax wait' },
   {
     ...IN_SCRIPT,
-    ...IN_REDIS_7,
+    since: 'redis 7.2',
+    commands: 'blpop brpop brpoplpush blmove bzpopmin bzpopmax wait',
+  },
+  {
+    ...IN_SCRIPT,
+    since: 'redis 7.0',
     commands: 'acl|help client|help config|help latency|help module|help script|help',
   },
-  { ...IN_SCRIPT, ...IN_REDIS_7_4, commands: 'waitaof' },
+  { ...IN_SCRIPT, since: 'redis 7.4, valkey 8.0', commands: 'waitaof' },
   {
-    ...IN_REDIS_7,
+    since: 'redis 7.0',
     commands: 'eval script|load',
     about: 'with a shebang line',
     error: ({ args, command }) =>
@@ -173,19 +173,19 @@ export const FORMS: readonly Form[] = [
       "ERR Error compiling script (new function): user_script:1: unexpected symbol near '#'",
   },
   {
-    ...IN_REDIS_7,
+    since: 'redis 7.0',
     commands: 'info',
     about: 'with several sections',
     error: ({ args }) => args.count > 2 && SYNTAX,
   },
   {
-    ...IN_REDIS_7,
+    since: 'redis 7.0',
     commands: 'config|get config|set',
     about: 'with several directives',
     error: ({ args, command }, texts) => args.count > command.minArgs && texts.subcommand(args),
   },
   {
-    ...inValkey('8.0'),
+    since: 'valkey 8.0',
     commands: 'client|list client|kill',
     about: 'with TYPE primary',
     error({ args }) {
@@ -194,13 +194,13 @@ export const FORMS: readonly Form[] = [
     },
   },
   {
-    ...inValkey('8.1'),
+    since: 'valkey 8.1',
     commands: 'client|kill',
     about: 'with several IDs',
     error: ({ args }) => /^\d+$/.test(wordAfter(args, 'ID', 2)) && SYNTAX,
   },
   {
-    ...inValkey('8.1'),
+    since: 'valkey 8.1',
     commands: 'client|list',
     about: 'with several filters',
     error({ args }) {
@@ -210,19 +210,19 @@ export const FORMS: readonly Form[] = [
     },
   },
   {
-    since: '6.2',
+    since: 'redis 6.2',
     commands: 'lpop rpop',
     about: 'with a count',
     error: ({ args, command }) => args.count > 2 && wrongArity(command.fullName).text,
   },
   {
-    since: '6.2',
+    since: 'redis 6.2',
     commands: 'hello',
     about: 'without a protocol version',
     error: ({ args }) => args.count === 1 && wrongArity('hello').text,
   },
   {
-    since: '6.2',
+    since: 'redis 6.2',
     commands: 'xrange xrevrange xpending',
     about: 'with an exclusive bound',
     error({ args, command }) {
@@ -230,23 +230,23 @@ export const FORMS: readonly Form[] = [
       return bounds.some((bound) => bound.startsWith('(')) && BAD_STREAM_ID;
     },
   },
-  aclRule({ since: '6.2' }, 'with channel permissions', /^&|^(all|reset)channels$/i),
-  aclRule(IN_REDIS_7, 'with a selector or key permissions', /^[(%]|^clearselectors$/i),
-  aclRule(inValkey('9.1'), 'with database permissions', /^db=|^(all|reset)dbs$/i),
-  aclRule(inValkey('9.2'), 'with roles', /^role=|^resetroles$/i),
+  aclRule('redis 6.2', 'with channel permissions', /^&|^(all|reset)channels$/i),
+  aclRule('redis 7.0', 'with a selector or key permissions', /^[(%]|^clearselectors$/i),
+  aclRule('valkey 9.1', 'with database permissions', /^db=|^(all|reset)dbs$/i),
+  aclRule('valkey 9.2', 'with roles', /^role=|^resetroles$/i),
   {
-    ...IN_REDIS_7,
+    since: 'redis 7.0',
     commands: 'acl|setuser',
     about: 'with a rule that forbids a subcommand',
     error: ({ args }) => unknownInRule(args, (rule) => /^-.*\|/.test(rule)),
   },
-  fieldType({ since: '6.2', onlyIn: 'redis' }, 'GEO'),
-  fieldType({ since: '7.2', onlyIn: 'redis' }, 'GEOSHAPE'),
-  fieldType(inValkey('9.0'), 'TEXT'),
+  fieldType('redis 6.2, not valkey', 'GEO'),
+  fieldType('redis 7.2, not valkey', 'GEOSHAPE'),
+  fieldType('valkey 9.0', 'TEXT'),
 ];
 
 /** A type that valkey-search lacks. The options of Redis's modules are not emulated. */
-function fieldType(availability: Availability, type: string): Form {
+function fieldType(since: Since, type: string): Form {
   const error = ({ args, emulation }: Call): string | undefined => {
     if (emulation!.server.product !== 'valkey') return undefined;
     const field = fieldsOf(args).findLast((each) => each.type.toUpperCase() === type);
@@ -254,7 +254,7 @@ function fieldType(availability: Availability, type: string): Form {
       field && `Invalid field type for field \`${field.path}\`: Unknown argument \`${field.type}\``
     );
   };
-  return { ...availability, commands: 'ft.create', about: `with a ${type} field`, error };
+  return { since, commands: 'ft.create', about: `with a ${type} field`, error };
 }
 
 /** The fields of FT.CREATE, from the last one back, so that a name such as `text` is not taken for a type. */
@@ -270,9 +270,9 @@ function fieldsOf(args: Args): { path: string; type: string }[] {
   return fields;
 }
 
-function aclRule(availability: Availability, about: string, pattern: RegExp): Form {
+function aclRule(since: Since, about: string, pattern: RegExp): Form {
   const error = ({ args }: Call) => ruleError(args, (rule) => pattern.test(rule), 'Syntax error');
-  return { ...availability, commands: 'acl|setuser', about, error };
+  return { since, commands: 'acl|setuser', about, error };
 }
 
 /** The error of ACL SETUSER for the first rule that names something unknown. */

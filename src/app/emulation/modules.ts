@@ -6,8 +6,9 @@
 import { isAtLeast } from '../../platform/version.js';
 import type { Command } from '../../server/api/command-table.js';
 import type { ModuleName } from '../../server/api/declaration.js';
+import { isAmong, requirementOf } from '../../server/config/server-versions.js';
 import type { EmulatedServer } from '../../server/config/types/emulated-server.js';
-import { isAvailable, requirementOf } from './availability.js';
+import { declaredSince } from './declared-versions.js';
 
 interface ValkeyModule extends ModuleName {
   /** The first series of Valkey that has this release. */
@@ -65,14 +66,14 @@ const OPTIONAL: Readonly<Record<string, OptionalModule | undefined>> = {
 /** @returns a sentence on what the command needs, or undefined if the server has it */
 export function unmetNeed(command: Command, server: EmulatedServer): string | undefined {
   const { fullName, parent, spec } = command;
-  const own = { ...spec, onlyIn: spec.onlyIn ?? parent?.spec.onlyIn };
+  const own = declaredSince({ ...spec, onlyIn: spec.onlyIn ?? parent?.spec.onlyIn });
   const module = spec.module && OPTIONAL[spec.module.name];
-  if (module === undefined) return isAvailable(own, server) ? undefined : requirementOf(own);
+  if (module === undefined) return isAmong(server, own) ? undefined : requirementOf(own);
   const { valkey, word } = module;
   if (server.product === 'valkey') {
     const first = valkey?.find(({ commands }) => commands.test(fullName));
     if (first === undefined) return `It needs Redis with the ${word} module.`;
-    if (!isAtLeast(server.series, first.since))
+    if (!isAmong(server, `valkey ${first.since}`))
       return `It needs Redis or Valkey ${first.since} with the ${word} module.`;
   }
   if (!server.modules.includes(word))
@@ -87,12 +88,14 @@ export function emulatedModule(own: ModuleName, server: EmulatedServer): ModuleN
   const module = OPTIONAL[own.name];
   if (module === undefined) return own;
   if (server.product === 'valkey')
-    return module.valkey!.findLast(({ since }) => isAtLeast(server.series, since))!;
+    return module.valkey!.findLast(({ since }) => isAmong(server, `valkey ${since}`))!;
   const [major, minor] = seriesOf(module, server).split('.').map(Number);
   return { name: own.name, version: major! * 10_000 + minor! * 100 };
 }
 
-function seriesOf({ stack }: OptionalModule, { series }: EmulatedServer): string {
-  if (isAtLeast(series, '8.0')) return series;
-  return Object.entries(stack).findLast(([own], i) => i === 0 || isAtLeast(series, own))![1];
+function seriesOf({ stack }: OptionalModule, server: EmulatedServer): string {
+  if (isAmong(server, 'redis 8.0')) return server.series;
+  return Object.entries(stack).findLast(
+    ([own], i) => i === 0 || isAmong(server, `redis ${own}`),
+  )![1];
 }

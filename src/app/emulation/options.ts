@@ -8,27 +8,28 @@
 import { argumentsOf } from '../../commands/declare/syntax.js';
 import { Args } from '../../resp/args.js';
 import type { Command } from '../../server/api/command-table.js';
-import type { ArgSpec, Availability } from '../../server/api/declaration.js';
+import type { ArgSpec } from '../../server/api/declaration.js';
+import { isAmong, type Since } from '../../server/config/server-versions.js';
 import type { EmulatedServer } from '../../server/config/types/emulated-server.js';
-import { isAvailable } from './availability.js';
+import { declaredSince } from './declared-versions.js';
 
 export interface MissingOptions {
-  readonly keywords: ReadonlyMap<string, Availability>;
+  readonly keywords: ReadonlyMap<string, Since>;
   /** Finite if the remaining arguments have a fixed number, which is then the server's arity. */
   readonly maxArgs: number;
 }
 
 export function missingOptions({ parent, spec }: Command, server: EmulatedServer): MissingOptions {
-  const keywords = new Map<string, Availability>();
-  const hide = (arg: ArgSpec, cause: Availability): void => {
+  const keywords = new Map<string, Since>();
+  const hide = (arg: ArgSpec, cause: Since): void => {
     if (arg.token !== undefined) keywords.set(arg.token, cause);
     else for (const inner of arg.args ?? []) hide(inner, cause);
   };
   /** The number of words of each argument that the server has; infinite if it varies. */
   const lengthsOf = (args: readonly ArgSpec[]): number[] =>
     args.flatMap((arg) => {
-      if (isAvailable(arg, server)) return [lengthOf(arg)];
-      hide(arg, arg);
+      if (isAmong(server, declaredSince(arg))) return [lengthOf(arg)];
+      hide(arg, declaredSince(arg));
       return [];
     });
   const lengthOf = ({ args, multiple, optional, token, type }: ArgSpec): number => {

@@ -11,18 +11,20 @@ import type { Call } from '../../server/api/call.js';
 import { clientCapabilities } from '../../server/api/client-info.js';
 import type { EmulationApi } from '../../server/api/emulation.js';
 import type { CommandTable } from '../../server/command-table/command-table.js';
+import { isAmong, type Versions } from '../../server/config/server-versions.js';
 import type { EmulatedServer } from '../../server/config/types/emulated-server.js';
 import { formatDouble17g } from '../../text/double.js';
 import { emulateCategories } from './categories.js';
+import { commandsNamed } from './named-commands.js';
 import { missingOptions } from './options.js';
 import { bulk, type Edit, each, field, fieldOf, items, replacing, without } from './reply-edits.js';
 import { type Reply, type Requests, type Rewriter, rewriteReplies } from './rewriting.js';
-import { before, commandsNamed, fromValkey, type Servers } from './scope.js';
 import { rewordErrors } from './wording.js';
 
-const REDIS_6 = before('7.0');
-const UP_TO_7_0 = before('7.2');
-const VALKEY_9_1 = fromValkey('9.1');
+const ALL = 'redis 6.0';
+const REDIS_6 = 'before redis 7.0';
+const UP_TO_7_0 = 'before redis 7.2';
+const VALKEY_9_1 = 'valkey 9.1';
 const CLIENTS = 'client|info client|list';
 const HEXADECIMAL = /^\(?[+-]?0x/i;
 
@@ -34,14 +36,14 @@ const longScores = each((item, i) => (i % 2 === 1 ? longDouble(item) : item));
 const noMetadata = each(items((node) => node.slice(0, 3)));
 const okIfStandalone = ifStandalone(() => ({ type: '+', text: 'OK' }));
 
-const ROWS: readonly [Servers, commands: string, Rewriter, Requests?][] = [
+const ROWS: readonly [Versions, commands: string, Rewriter, Requests?][] = [
   [UP_TO_7_0, 'zscore zmscore zincrby zpop* zmpop bz*', edited(longDoubles)],
   [UP_TO_7_0, 'zadd', edited(longDoubles), having('INCR')],
   [UP_TO_7_0, 'zran* zrevrange* zdiff zinter zunion', edited(longDoubles), having('WITHSCORES')],
   [UP_TO_7_0, 'zscan', edited(each(longScores))],
   [UP_TO_7_0, 'object|encoding', encodingOfRedis7],
   [REDIS_6, 'object|encoding', edited(replacing(/listpack/, 'ziplist'))],
-  [fromValkey('9.0'), 'object|encoding', edited(replacing(/listpackex/, 'hashtable'))],
+  ['valkey 9.0', 'object|encoding', edited(replacing(/listpackex/, 'hashtable'))],
   [REDIS_6, 'zpop*', popOfRedis6],
 
   [UP_TO_7_0, 'xinfo|consumers', edited(each(without('inactive')))],
@@ -50,8 +52,8 @@ const ROWS: readonly [Servers, commands: string, Rewriter, Requests?][] = [
   [REDIS_6, 'xinfo|stream', edited(noHistory, field('groups', each(noProgress)))],
   [REDIS_6, 'xautoclaim', edited(items((all) => all.slice(0, 2)))],
 
-  [() => true, 'command|getkeys*', keysOfValidRequest],
-  [() => true, CLIENTS, clientsOfVersion],
+  [ALL, 'command|getkeys*', keysOfValidRequest],
+  [ALL, CLIENTS, clientsOfVersion],
   [UP_TO_7_0, CLIENTS, edited(replacing(/ lib-(name|ver)=\S*/g, ''))],
   [
     REDIS_6,
@@ -71,13 +73,13 @@ const ROWS: readonly [Servers, commands: string, Rewriter, Requests?][] = [
 
   [REDIS_6, 'cluster|slots', edited(each(noMetadata))],
   [REDIS_6, 'readwrite', okIfStandalone],
-  [fromValkey('8.0'), 'readonly readwrite', okIfStandalone],
+  ['valkey 8.0', 'readonly readwrite', okIfStandalone],
   [VALKEY_9_1, 'cluster|keyslot', ifStandalone(slotOfKey)],
 
   [VALKEY_9_1, 'zadd zincrby zinter* zunion* geo*', decimalsOnly, hasOddNumber],
   [VALKEY_9_1, 'zcount z*byscore zrange zrangestore', decimalBoundsOnly, hasOddNumber],
   [VALKEY_9_1, 'getex', expiryFirst],
-  [fromValkey('8.1'), 'client|list', positiveIdsOnly],
+  ['valkey 8.1', 'client|list', positiveIdsOnly],
 ];
 
 export function emulateReplies(
@@ -85,7 +87,9 @@ export function emulateReplies(
   server: EmulatedServer,
 ): EmulationApi['reworded'] {
   emulateCategories(table, server);
-  for (const [, names, rewriter, requests] of ROWS.filter(([applies]) => applies(server)))
+  for (const [, names, rewriter, requests] of ROWS.filter(([versions]) =>
+    isAmong(server, versions),
+  ))
     for (const command of commandsNamed(table, names)) rewriteReplies(command, rewriter, requests);
   return rewordErrors(table, server);
 }
@@ -142,7 +146,7 @@ function keysOfValidRequest({ args, commands, emulation }: Call, run: Run): Repl
 /** Removes the fields that respd's CLIENT LIST has at every version. */
 function clientsOfVersion({ client, emulation, follows }: Call, run: Run): Reply {
   const reply = run()!;
-  const hasCapabilities = fromValkey('8.1')(emulation!.server);
+  const hasCapabilities = emulation!.is('valkey 8.1');
   const text = reply.text!.replace(/.+/g, (line) => {
     const [known, extra = clientCapabilities(client.flags)] = line.split(' capa=');
     const own = follows.clientWatchField ? known : known.replace(/ watch=\d+/, '');

@@ -39,8 +39,9 @@ export function isDisabled({ fullName, parent }: Command, { service }: EmulatedS
 
 /** The server whose version of the command applies. */
 export function serverFor({ fullName }: Command, server: EmulatedServer): EmulatedServer {
-  const later = server.service?.backported;
-  return later && isListed(fullName, later.commands) ? { ...server, series: later.series } : server;
+  const backported = Object.entries(server.service?.backported ?? {});
+  const [series] = backported.find(([, names]) => isListed(fullName, names)) ?? [];
+  return series === undefined ? server : { ...server, series };
 }
 
 const argumentCount: RuleMaker = ({ maxArguments: max }) =>
@@ -93,6 +94,24 @@ const scriptKey: RuleMaker = ({ scriptsNeedKey }, { fullName }) =>
       args.text(2) === '0' && 'ERR Lua scripts without any input keys are not supported.',
   };
 
+const outsideTransactions: RuleMaker = ({ notInTransaction }, { fullName }) =>
+  isListed(fullName, notInTransaction) && {
+    about: 'in a transaction',
+    reason: 'The service runs it only outside MULTI.',
+    error: (_, { transaction }) =>
+      transaction !== undefined && 'ERR command not supported inside transaction',
+  };
+
+const smallDatabase: RuleMaker = ({ maxKeysForKeys: max }, { fullName }) =>
+  max !== undefined &&
+  fullName === 'keys' && {
+    about: 'in such a large database',
+    reason: `The service allows it with up to ${max} keys. Use SCAN.`,
+    error: (_, { db }) =>
+      db.size > max &&
+      'ERR KEYS command is disabled because total number of keys is too large, please use SCAN',
+  };
+
 const oneDirective: RuleMaker = ({ onlyDirective }, { fullName }) =>
   onlyDirective !== undefined &&
   fullName === 'config|set' && {
@@ -120,7 +139,16 @@ function slotError(requests: readonly { args: Args; command: Command }[]): strin
   return slots.some((slot) => slot !== slots[0]) && CROSS_SLOT;
 }
 
-const MAKERS = [argumentCount, requestSize, keySize, oneDatabase, scriptKey, oneDirective];
+const MAKERS = [
+  argumentCount,
+  requestSize,
+  keySize,
+  oneDatabase,
+  scriptKey,
+  outsideTransactions,
+  smallDatabase,
+  oneDirective,
+];
 
 /** @param isCluster whether respd runs in cluster mode, where it checks the slots anyway */
 export function serviceRules(

@@ -7,8 +7,8 @@
 import { encodingName, Kind } from '../../keyspace/kinds.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandTable } from '../../server/command-table/command-table.js';
+import { isAmong } from '../../server/config/server-versions.js';
 import type { EmulatedServer } from '../../server/config/types/emulated-server.js';
-import { isAvailable } from './availability.js';
 import { type Reply, type Rewriter, rewriteReplies } from './rewriting.js';
 
 interface Rule {
@@ -20,9 +20,9 @@ interface Rule {
   width?(call: Call): number;
 }
 
-const SET_LISTPACKS = { since: '7.2' };
+const SET_LISTPACKS = 'redis 7.2';
 /** From here on, a union that is not stored skips the listpack. */
-const HASHED_UNIONS = { since: '8.0', valkeySince: '8.0' };
+const HASHED_UNIONS = 'redis 8.0, valkey 8.0';
 
 const isKeyHashed = (call: Call, server: EmulatedServer) => isHashed(kindAt(call, 1), server);
 /** With a negative count, each element is drawn on its own. */
@@ -54,7 +54,7 @@ const RULES: readonly Rule[] = [
   },
   {
     commands: 'config|get',
-    isHashed: (_call, server) => isAvailable({ since: '7.0', onlyIn: 'redis' }, server),
+    isHashed: (_call, server) => isAmong(server, 'redis 7.0, not valkey'),
     width: pairs,
   },
 ];
@@ -98,12 +98,12 @@ function sorted({ keyspace }: Call, items: readonly Reply[], width: number): Rep
 }
 
 function isHashed(kind: number, server: EmulatedServer): boolean {
-  if (kind === Kind.SetListpack) return !isAvailable(SET_LISTPACKS, server);
+  if (kind === Kind.SetListpack) return !isAmong(server, SET_LISTPACKS);
   return ['hashtable', 'skiplist'].includes(encodingName(kind));
 }
 
 function isUnionHashed(kinds: readonly number[], server: EmulatedServer): boolean {
-  if (kinds.includes(Kind.SetListpack) && isAvailable(HASHED_UNIONS, server)) return true;
+  if (kinds.includes(Kind.SetListpack) && isAmong(server, HASHED_UNIONS)) return true;
   return kinds.some((kind) => isHashed(kind, server));
 }
 

@@ -4,8 +4,9 @@ import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { EmulationApi } from '../../server/api/emulation.js';
 import type { CommandTable } from '../../server/command-table/command-table.js';
+import { isAmong, type Versions } from '../../server/config/server-versions.js';
 import type { EmulatedServer } from '../../server/config/types/emulated-server.js';
-import { before, commandsNamed, fromValkey, type Servers } from './scope.js';
+import { commandsNamed } from './named-commands.js';
 
 /** A row without commands, or for all subcommands, applies to the errors of the gate. */
 type Row = [commands: string, ours: RegExp, theirs: string | ((args: Args) => string)];
@@ -31,6 +32,7 @@ const REDIS_7_0: readonly Row[] = [
 
 const REDIS_6: readonly Row[] = [
   ['', /(to run the '[^|']+).*/, "$1' command or its subcommand"],
+  ['', /it's currently unable to persist to/, 'it is currently not able to persist on'],
   [SUBCOMMANDS, /^ERR wrong number .*\|.*/, (args) => badSubcommandText(args, 'Unknown')],
   ['set setex psetex getex *expire *expireat', /(expire time in) '(\w+)' command/, '$1 $2'],
   ['zdiff* zinter* zunion*', /(is needed for) '(\w+)' command/, '$1 $2'],
@@ -40,6 +42,13 @@ const REDIS_6: readonly Row[] = [
   ['hincrbyfloat', /value is NaN/, 'increment would produce NaN'],
   ['mset*', /'mset(nx)?' command/, 'MSET'],
   ['xadd', /'xadd' command/, 'XADD'],
+];
+
+/** Clients that match the whole text of these errors have failed with Valkey. */
+const VALKEY_8: readonly Row[] = [
+  ['evalsha*', / Please use EVAL\./, ''],
+  ['', /(?<=\b(LOADING|BUSY|MISCONF) |check the )Redis/g, 'Valkey'],
+  ['eval* fcall* config|set', /(?<=^(LOADING|MISCONF) )Redis/, 'Valkey'],
 ];
 
 const VALKEY_9: readonly Row[] = [
@@ -57,7 +66,6 @@ const VALKEY_9: readonly Row[] = [
 ];
 
 const VALKEY_9_1: readonly Row[] = [
-  ['evalsha*', / Please use EVAL\./, ''],
   ['msetex', /invalid numkeys value/, '$& or out of range'],
   ['msetex', /wrong number of key-value pairs/, 'syntax error'],
   [
@@ -67,11 +75,12 @@ const VALKEY_9_1: readonly Row[] = [
   ],
 ];
 
-const WORDINGS: readonly [Servers, readonly Row[]][] = [
-  [before('7.2'), REDIS_7_0],
-  [before('7.0'), REDIS_6],
-  [fromValkey('9.0'), VALKEY_9],
-  [fromValkey('9.1'), VALKEY_9_1],
+const WORDINGS: readonly [Versions, readonly Row[]][] = [
+  ['before redis 7.2', REDIS_7_0],
+  ['before redis 7.0', REDIS_6],
+  ['valkey 8.0', VALKEY_8],
+  ['valkey 9.0', VALKEY_9],
+  ['valkey 9.1', VALKEY_9_1],
 ];
 
 /** Rewords the errors that handlers throw. @returns the same for the gate's errors */
@@ -79,7 +88,7 @@ export function rewordErrors(
   table: CommandTable,
   server: EmulatedServer,
 ): EmulationApi['reworded'] {
-  const rows = WORDINGS.flatMap(([applies, some]) => (applies(server) ? some : []));
+  const rows = WORDINGS.flatMap(([versions, some]) => (isAmong(server, versions) ? some : []));
   for (const row of rows)
     for (const command of commandsNamed(table, row[0])) {
       const { run } = command;

@@ -1,5 +1,6 @@
 /** INFO server: versions, uptime and listeners. */
 import os from 'node:os';
+import { isAmong } from '../../server/config/server-versions.js';
 import type { ListenerFacts } from '../../server/network/listeners.js';
 import type { InfoContext, InfoSection } from './context.js';
 
@@ -37,7 +38,7 @@ export const serverSection: InfoSection = {
     out.add('redis_git_sha1', '00000000');
     out.add('redis_git_dirty', 0);
     out.add('redis_build_id', REDIS_BUILD_ID);
-    out.add(isValkey && emulate.series !== '7.2' ? 'server_mode' : 'redis_mode', context.mode);
+    out.add(emulate && isAmong(emulate, 'valkey 8.0') ? 'server_mode' : 'redis_mode', context.mode);
     out.add('os', OS);
     out.add('arch_bits', process.arch === 'arm' || process.arch === 'ia32' ? 32 : 64);
     out.add('monotonic_clock', 'POSIX clock_gettime');

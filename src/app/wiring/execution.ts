@@ -74,23 +74,21 @@ export function makeExecution(server: WiredServer): Execution {
   });
 }
 
-function makePermissionGate({ acl, emulation }: WiredServer): GateParts['acl'] {
-  if (emulation === undefined) return acl;
-  return {
-    refusal(client, command, args) {
-      const error = acl.refusal(client, command, args);
-      return error && emulation.appliesTo(client) ? emulation.reworded(error, args) : error;
-    },
-  };
+function makeRewording({ emulation }: WiredServer): GateParts['reword'] {
+  if (emulation === undefined) return undefined;
+  return (error, client, args) =>
+    emulation.appliesTo(client) ? emulation.reworded(error, args) : error;
 }
 
 /** The parts that can reject a command. Most of them run commands themselves, so they are created later. */
 function makeGateParts(server: WiredServer): GateParts {
   return withFastProperties({
-    acl: makePermissionGate(server),
+    acl: server.acl,
+    reword: makeRewording(server),
     router: server.routes?.router,
     pauses: server.pauses,
     limitsSubscriptions: () => server.config.follows.subscribeNeedsMemory,
+    limitsQueuing: () => server.config.follows.queuingNeedsMemory,
     get memory() {
       return server.databasesCron.memoryLimit;
     },

@@ -206,7 +206,7 @@ export function notifyDropped(call: Call, changed: readonly number[]): void {
  */
 export function removedFields(call: Call, fields: readonly number[]): void {
   const { args } = call;
-  changedFields(call, fields, 'hdel');
+  changedFields(call, fields, call.follows.pastExpiryIsExpired ? 'hexpired' : 'hdel');
   for (const i of fields) call.propagateAs('HDEL', args.view(1), args.view(i));
   if (FIELDS.count === 0) call.emptied(1, FIELDS.entry);
   else FIELDS.commitChanges();

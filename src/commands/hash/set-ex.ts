@@ -129,6 +129,7 @@ function expireAll(call: Call, options: FieldRequest): void {
     else FIELDS.setFieldExpiry(atMs);
   }
   if (expired) {
+    if (call.follows.pastExpiryIsExpired) call.notify(1, EventClass.Hash, 'hexpire');
     removedFields(call, removed);
     return;
   }

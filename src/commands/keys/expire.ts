@@ -15,6 +15,7 @@ import type { CommandSpec } from '../../server/api/command.js';
 import { untilNul } from '../../text/c-string.js';
 import { INT64_MAX, INT64_MIN } from '../../text/int64.js';
 import { oneKey } from '../key-specs.js';
+import { deleteAtOnce } from '../past-expiry.js';
 
 /** Declaration fields shared by the commands. */
 const FORM = {
@@ -163,14 +164,6 @@ function isMet(call: Call, e: number, conditions: number, atMs: number | bigint)
   const current = db.expiryExact(e);
   if ((conditions & GT) !== 0) return atMs > current;
   return (conditions & LT) === 0 || atMs < current;
-}
-
-function deleteAtOnce(call: Call, e: number): void {
-  call.keyspace.noteExpired(call.db, e);
-  call.db.remove(e);
-  call.changed(1, EventClass.Generic, 'del');
-  const lazy = call.server.config.values['lazyfree-lazy-expire'];
-  call.propagateAs(lazy ? 'UNLINK' : 'DEL', call.args.view(1));
 }
 
 /** Omits the conditions: they were met, and Redis 6.2 and older do not support them. */

@@ -2,7 +2,6 @@
 import { ArgCursor } from '../../resp/arg-cursor.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import { ClientFlag } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import type { FunctionInfo, LibraryInfo } from '../../server/api/scripting.js';
 import { untilNul } from '../../text/c-string.js';
@@ -53,10 +52,9 @@ const load: CommandSpec = {
       replaces = true;
     }
     if (i >= args.count) throw NO_CODE;
-    const name =
-      (call.client.flags & ClientFlag.Rest) !== 0
-        ? loadUpstashLibrary(call, args.text(i), replaces)
-        : server.scripting.functions.load(args.text(i), replaces, !call.isReplayed);
+    const name = call.takesUpstashFlags
+      ? loadUpstashLibrary(call, args.text(i), replaces)
+      : server.scripting.functions.load(args.text(i), replaces, !call.isReplayed);
     call.dirty++;
     reply.bulkText(name);
   },

@@ -2,7 +2,6 @@
 import { LAZY_FREE_FROM } from '../../keyspace/free-effort.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import { ClientFlag } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { helpCommand } from '../server/help.js';
 import { flushesLazily, isFlushMode } from './flush-mode.js';
@@ -29,8 +28,8 @@ const load: CommandSpec = {
   args: 'script',
   tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
   reply: 'bulk',
-  run({ args, client, reply, server }: Call) {
-    reply.bulkText(server.scripting.load(args.text(2), (client.flags & ClientFlag.Rest) !== 0));
+  run({ args, reply, server, takesUpstashFlags }: Call) {
+    reply.bulkText(server.scripting.load(args.text(2), takesUpstashFlags));
   },
 };
 

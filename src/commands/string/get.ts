@@ -9,6 +9,7 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { TIME_ARGS } from '../expiry-args.js';
 import { oneKey } from '../key-specs.js';
+import { deleteAtOnce } from '../past-expiry.js';
 import {
   expiresAt,
   GETEX_OPTIONS,
@@ -17,7 +18,7 @@ import {
   SetOption,
   timeArgument,
 } from './options.js';
-import { replyString } from './store.js';
+import { deleteKey, replyString } from './store.js';
 
 export const get: CommandSpec = {
   name: 'get',
@@ -63,7 +64,7 @@ export const getex: CommandSpec = {
     if (e === 0) return;
     if (atMs !== 0) {
       if ((bits & (SetOption.ExAt | SetOption.PxAt)) !== 0 && call.isPast(atMs))
-        removeExpired(call, e);
+        deleteAtOnce(call, e);
       else expireAt(call, e, atMs);
     } else if ((bits & SetOption.Persist) !== 0) {
       persist(call, e);
@@ -85,7 +86,7 @@ export const getdel: CommandSpec = {
   run(call: Call) {
     const e = call.readString(1);
     replyString(call, e);
-    if (e !== 0) remove(call, e, 'DEL');
+    deleteKey(call, e, false);
   },
 };
 
@@ -100,18 +101,4 @@ function persist(call: Call, e: number): void {
   if (!call.db.persist(call.forChange(e))) return;
   call.changed(1, EventClass.Generic, 'persist');
   call.propagateAs('PERSIST', call.args.view(1));
-}
-
-/** Deletes a key whose new expiry time is in the past. */
-function removeExpired(call: Call, e: number): void {
-  const lazy = call.server.config.values['lazyfree-lazy-expire'];
-  call.keyspace.noteExpired(call.db, e);
-  remove(call, e, lazy ? 'UNLINK' : 'DEL');
-}
-
-/** @param command which it is propagated as */
-function remove(call: Call, e: number, command: 'DEL' | 'UNLINK'): void {
-  call.db.remove(e);
-  call.changed(1, EventClass.Generic, 'del');
-  call.propagateAs(command, call.args.view(1));
 }

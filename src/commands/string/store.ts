@@ -3,6 +3,7 @@
  *
  * SET, GET, MSET and MGET depend on this code, which allocates nothing; guarded by `npm run bench`.
  */
+
 import { fitsWell, SPARE_MAX_BYTES } from '../../datastructs/memory/buffer-pool.js';
 import { INLINE_MAX, stringKind } from '../../keyspace/database.js';
 import { EventClass } from '../../keyspace/event-classes.js';
@@ -10,6 +11,7 @@ import { Kind } from '../../keyspace/kinds.js';
 import { LargeString } from '../../keyspace/large-string.js';
 import { typeOf } from '../../keyspace/type-of.js';
 import type { Call } from '../../server/api/call.js';
+import { notifyPastExpiry } from '../past-expiry.js';
 
 /**
  * Stores argument `value` as the string of the key at argument `key`.
@@ -79,25 +81,17 @@ export function expireKey(call: Call, key: number, e: number, atMs: number | big
   call.notify(key, EventClass.Generic, 'expire');
 }
 
-/**
- * Removes the entry of argument 1, if it has one.
- * @param isLazy whether it counts as freed lazily @param command which that is propagated as
- */
-export function deleteKey(
-  call: Call,
-  e: number,
-  isLazy: boolean,
-  command: 'DEL' | 'UNLINK' = 'DEL',
-): void {
+/** Removes the entry of argument 1, if it has one. @param isLazy whether it counts as freed lazily */
+export function deleteKey(call: Call, e: number, isLazy: boolean): void {
   if (e === 0) return;
   if (isLazy) call.keyspace.noteLazy(call.db, e);
   call.db.remove(e);
   call.changed(1, EventClass.Generic, 'del');
-  if (call.propagating) call.propagateAs(command, call.args.view(1));
+  if (call.propagating) call.propagateAs('DEL', call.args.view(1));
 }
 
 /**
- * `deleteKey` for a write whose expiry time has passed. Redis 8 counts it as an expired key.
+ * Removes the key of a write whose expiry time has passed. Redis 8 counts it as an expired key.
  * @param lazy the directive that decides whether this is propagated as UNLINK or DEL
  */
 export function expireAtOnce(
@@ -106,8 +100,12 @@ export function expireAtOnce(
   lazy: 'lazyfree-lazy-expire' | 'lazyfree-lazy-server-del',
 ): void {
   if (call.follows.immediateExpiry) call.keyspace.expired++;
+  if (e === 0) return;
   const { values } = call.server.config;
-  deleteKey(call, e, values['lazyfree-lazy-server-del'], values[lazy] ? 'UNLINK' : 'DEL');
+  if (values['lazyfree-lazy-server-del']) call.keyspace.noteLazy(call.db, e);
+  call.db.remove(e);
+  notifyPastExpiry(call);
+  call.propagateAs(values[lazy] ? 'UNLINK' : 'DEL', call.args.view(1));
 }
 
 /** Propagates an unconditional SET. @param atMs the expiry time; if it is 0, `keepTtl` applies */

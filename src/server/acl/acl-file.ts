@@ -23,6 +23,7 @@ import {
   newSelector,
   RuleError,
   roleNameError,
+  withDefaultChannels,
 } from './rules.js';
 import { User } from './user.js';
 
@@ -109,7 +110,7 @@ function readRules(
   if ((isRole ? found.roles : found.users).has(name))
     return `WARNING: Duplicate ${keyword} '${name}' found on line ${place.line}. `;
   const set = new (isRole ? RuleSet : User)(name, newSelector(context));
-  const rules = joinSelectors(words);
+  const rules = joinSelectors(withDefaultChannels(context, set, words));
   if (typeof rules === 'number') {
     return `${place.name}: Unmatched parenthesis in selector definition.`;
   }

@@ -53,6 +53,7 @@ import {
   newSelector,
   type RuleContext,
   roleNameError,
+  withDefaultChannels,
 } from './rules.js';
 import { mayLogIn, passwordDigest, User } from './user.js';
 
@@ -202,7 +203,7 @@ export class Acl implements AclApi {
       ? hasBlanks(name) && 'Spaces not allowed in ACL usernames'
       : roleNameError(name);
     if (badName) return badName;
-    const rules = joinSelectors(words);
+    const rules = joinSelectors(withDefaultChannels(this.context, set, words));
     const shown = (text: string) => userData(this.parts.config, text);
     for (const rule of typeof rules === 'number' ? [] : rules) {
       const error = applyRule(this.context, set, rule);
@@ -724,12 +725,13 @@ export function ruleContext(
   role: RuleContext['role'],
   warn: (text: string) => void,
 ): RuleContext {
-  const { values } = config;
+  const isOpen = () => config.values['acl-pubsub-default'] === 'allchannels';
+  const isEmulated = () => config.isEmulated('acl-pubsub-default');
   return {
     commands,
-    // An emulated default must neither widen stored users nor make their rules invalid.
-    channelsByDefault: () =>
-      values['acl-pubsub-default'] === 'allchannels' && !config.isEmulated('acl-pubsub-default'),
+    // After `allchannels`, a channel pattern is an error, and a stored user would not load.
+    channelsByDefault: () => isOpen() && !isEmulated(),
+    channelsIfUnmentioned: () => isOpen() && isEmulated(),
     role,
     warn,
   };

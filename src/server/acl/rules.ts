@@ -52,6 +52,8 @@ export interface RuleContext {
   readonly commands: CommandIndex;
   /** Whether a new selector may use all channels (`acl-pubsub-default`). */
   channelsByDefault(): boolean;
+  /** Whether a configured user gets all channels if its line says nothing about them. */
+  channelsIfUnmentioned(): boolean;
   role(name: string): RuleSet | undefined;
   /** Logs a warning for the administrator. */
   warn(text: string): void;
@@ -66,6 +68,17 @@ const UNSAFE_IN_FIRST_ARG = /[ \t\n\v\f\r\0"']/;
 /** Creates a selector that allows nothing, except all channels if that is the default. */
 export function newSelector(context: RuleContext): Selector {
   return new Selector(context.commands.all.length, context.channelsByDefault());
+}
+
+/** The words of a line in a configuration or ACL file, with the channels of an emulated Redis 6. */
+export function withDefaultChannels(
+  context: RuleContext,
+  set: RuleSet,
+  words: readonly string[],
+): readonly string[] {
+  if (!(set instanceof User && context.channelsIfUnmentioned())) return words;
+  const isMentioned = words.some((word) => /^\(?(&|(all|reset)channels|role=)/i.test(word));
+  return isMentioned ? words : [...words, 'allchannels'];
 }
 
 /** Whether a string contains whitespace or NUL, which user names and patterns must not. */

@@ -12,7 +12,7 @@ import type { FileRules } from '../config/file.js';
 import { ruleContext } from './acl.js';
 import { CommandIndex } from './command-index.js';
 import { RuleSet } from './rule-set.js';
-import { applyRule, joinSelectors, newSelector, RuleError } from './rules.js';
+import { applyRule, joinSelectors, newSelector, RuleError, withDefaultChannels } from './rules.js';
 import { User } from './user.js';
 
 /** The invalid rule of a line, and the reason. */
@@ -32,7 +32,7 @@ export function userLineRules(
     const anyRole = (name: string): RuleSet => new RuleSet(name, newSelector(context));
     const context = ruleContext(index, config, anyRole, () => {});
     const set = new (keyword === 'role' ? RuleSet : User)('', newSelector(context));
-    const rules = joinSelectors(words.map(toLatin1));
+    const rules = joinSelectors(withDefaultChannels(context, set, words.map(toLatin1)));
     if (typeof rules === 'number') return { rule: words[rules]!, reason: 'Wrong format' };
     for (const rule of rules) {
       const reason = applyRule(context, set, rule);

@@ -84,6 +84,12 @@ export class Call {
     return this.isReplayed ? DEFAULT_BEHAVIORS : this.server.config.follows;
   }
 
+  /** Whether scripts may have Upstash's flags: through its REST API, or when emulating it. */
+  get takesUpstashFlags(): boolean {
+    const isEmulated = this.emulation?.server.service?.hasKeyLocking === true;
+    return isEmulated || (this.client.flags & ClientFlag.Rest) !== 0;
+  }
+
   /** Set if the server emulates another one for this client. */
   get emulation(): EmulationApi | undefined {
     const { emulation } = this.server;

@@ -1,6 +1,7 @@
 /** The server that `emulate` names, as the gate, scripts and commands see it (app/emulation). */
 import type { Args } from '../../resp/args.js';
 import type { ScriptFailure } from '../../scripting/engine.js';
+import type { Versions } from '../config/server-versions.js';
 import type { EmulatedServer } from '../config/types/emulated-server.js';
 import { type ClientApi, ClientGate } from './client.js';
 import type { Command, CommandListing } from './command-table.js';
@@ -31,11 +32,12 @@ export interface EmulationApi {
   readonly commands: CommandListing;
   /** How its scripts' environment differs from respd's (`LuaEngineOptions.changes`). */
   readonly luaChanges: Readonly<Record<string, string | number | undefined>>;
+  is(versions: Versions): boolean;
   /** False for a master, the AOF, the test controls and the web UI. */
   appliesTo(client: ClientApi): boolean;
   /** The error for an unknown command, or for an unknown subcommand of a known one. */
   unknown(args: Args): string;
-  /** An error about permissions or arity, in the server's words. */
+  /** An error of the gate, in the server's words. */
   reworded(error: string, args: Args): string;
   /** The error with which the server rejects a request before it runs or queues it, if any. */
   refusal(client: ClientApi, command: Command, args: Args): string | undefined;

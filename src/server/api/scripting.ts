@@ -23,11 +23,11 @@ export interface ScriptingApi {
 
   /**
    * Compiles and caches a script.
-   * @param isRest whether the source came through the REST API
+   * @param isUpstash whether the source may have Upstash's flags
    * @returns its SHA-1
    * @throws ReplyError
    */
-  load(source: string, isRest: boolean): string;
+  load(source: string, isUpstash: boolean): string;
   /** @param sha case-insensitive */
   sourceOf(sha: string): string | undefined;
   /** Empties the script cache. @returns the number of scripts removed */

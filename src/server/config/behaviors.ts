@@ -4,6 +4,7 @@
  * The table in docs/compatibility.md is generated from this one.
  */
 import { isAtLeast, REDIS_VERSION } from '../../platform/version.js';
+import { isAmong, type Release, type Since, type Versions } from './server-versions.js';
 
 type Row = [since: string, about: string, valkeySince?: string];
 
@@ -82,44 +83,41 @@ export const BEHAVIORS = {
   ],
 } satisfies Record<string, Row>;
 
-/** What only an emulated Redis does, with the first version that no longer does it. */
-const FORMER_BEHAVIORS = {
-  /** A pending entry that was deleted from its stream is claimed like any other. */
-  claimsDeletedEntries: '7.0',
-  /** A read or claim that finds no entry neither creates its consumer nor marks it as seen. */
-  ignoresIdleConsumers: '7.2',
-};
-
-/** What only an emulated server does, with the first versions that are known to do it. */
+/** What only an emulated server does. */
 const EMULATED_BEHAVIORS = {
+  /** A pending entry that was deleted from its stream is claimed like any other. */
+  claimsDeletedEntries: 'before redis 7.0',
+  /** A read or claim that finds no entry neither creates its consumer nor marks it as seen. */
+  ignoresIdleConsumers: 'before redis 7.2',
+  /** Above `maxmemory`, no command can be queued in a transaction, not even a read. */
+  queuingNeedsMemory: 'before redis 7.4, valkey 8.0',
+  /** An expiry time in the past is notified as `expired` or `hexpired`, and not as `del` or `hdel`. */
+  pastExpiryIsExpired: 'valkey 8.1',
   /** SORT refuses a weight that is empty, starts with white space or has a NUL byte. */
-  strictSortWeights: { redis: '8.8', valkey: '9.1' },
+  strictSortWeights: 'redis 8.8, valkey 9.1',
+} satisfies Record<string, Versions>;
+
+/** Where the real servers differ from the version at which `redis-version` has always given a behavior. */
+const EMULATED_SINCE: Readonly<Record<string, Since>> = {
+  strictCursors: 'redis 7.4, valkey 9.0',
+  immediateExpiry: 'redis 8.8, valkey 8.0',
 };
 
-/** Where an emulated Redis has a behavior earlier than `redis-version` has always given it. */
-const EMULATED_SINCE: Readonly<Record<string, string>> = { strictCursors: '7.4' };
-
-export type Behavior =
-  | keyof typeof BEHAVIORS
-  | keyof typeof FORMER_BEHAVIORS
-  | keyof typeof EMULATED_BEHAVIORS;
+export type Behavior = keyof typeof BEHAVIORS | keyof typeof EMULATED_BEHAVIORS;
 export type Behaviors = Readonly<Record<Behavior, boolean>>;
 
-/** @param emulated the product that `emulate` names, if any */
-export function behaviorsOf(version: string, emulated?: 'redis' | 'valkey'): Behaviors {
+/** @param version `redis-version`, which `emulated` overrides */
+export function behaviorsOf(version: string, emulated: Release | null = null): Behaviors {
   const later = Object.entries<Row>(BEHAVIORS).map(([name, [redis, , valkey]]) => {
-    const since = emulated === 'valkey' ? valkey : (emulated && EMULATED_SINCE[name]) || redis;
-    return [name, since !== undefined && isAtLeast(version, since)];
+    if (emulated === null) return [name, isAtLeast(version, redis)];
+    const since: Since = valkey ? `redis ${redis}, valkey ${valkey}` : `redis ${redis}`;
+    return [name, isAmong(emulated, EMULATED_SINCE[name] ?? since)];
   });
-  const former = Object.entries(FORMER_BEHAVIORS).map(([name, until]) => [
+  const own = Object.entries<Versions>(EMULATED_BEHAVIORS).map(([name, versions]) => [
     name,
-    emulated !== undefined && !isAtLeast(version, until),
+    emulated !== null && isAmong(emulated, versions),
   ]);
-  const strict = Object.entries(EMULATED_BEHAVIORS).map(([name, since]) => [
-    name,
-    emulated !== undefined && isAtLeast(version, since[emulated]),
-  ]);
-  return Object.fromEntries([...later, ...former, ...strict]) as Behaviors;
+  return Object.fromEntries([...later, ...own]) as Behaviors;
 }
 
 export const DEFAULT_BEHAVIORS: Behaviors = behaviorsOf(REDIS_VERSION);

@@ -502,7 +502,7 @@ export class Config {
     if (name !== 'redis-version' && name !== 'emulate') return;
     const { emulate, 'redis-version': version } = this.values;
     this.redisVersion = emulate?.redisVersion ?? version;
-    this.follows = behaviorsOf(emulate?.version ?? version, emulate?.product);
+    this.follows = behaviorsOf(version, emulate);
   }
 
   private restore(stored: Record<string, unknown>): void {

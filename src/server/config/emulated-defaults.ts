@@ -1,6 +1,6 @@
 /** The defaults in which the server that `emulate` names differs from respd. */
-import { isAtLeast } from '../../platform/version.js';
 import type { DirectiveName } from './directives/index.js';
+import { isAmong } from './server-versions.js';
 import type { EmulatedServer } from './types/emulated-server.js';
 
 type Defaults = readonly (readonly [name: DirectiveName, text: string])[];
@@ -23,6 +23,12 @@ const FROM_VALKEY_8: Defaults = [
 
 export function emulatedDefaults(server: EmulatedServer | null): Defaults {
   if (server === null) return [];
-  if (server.product === 'valkey' && isAtLeast(server.series, '8.0')) return FROM_VALKEY_8;
-  return isAtLeast(server.series, '7.0') ? FROM_7 : BEFORE_7;
+  const databases = server.service?.databases?.toString();
+  if (databases === undefined) return ofVersion(server);
+  return [...ofVersion(server), ['databases', databases], ['cluster-databases', databases]];
+}
+
+function ofVersion(server: EmulatedServer): Defaults {
+  if (isAmong(server, 'valkey 8.0')) return FROM_VALKEY_8;
+  return isAmong(server, 'redis 7.0') ? FROM_7 : BEFORE_7;
 }

@@ -91,6 +91,10 @@ export interface GateParts {
   readonly replica: ReplicaGate;
   /** Whether subscribing fails above `maxmemory`, as in Redis 8. */
   limitsSubscriptions(): boolean;
+  /** Whether queuing any command in a transaction does, as in an emulated Redis before 7.4. */
+  limitsQueuing(): boolean;
+  /** Gives an error in the words of the server that `emulate` names, if any. */
+  readonly reword?: ((error: string, client: Client, args: Args) => string) | undefined;
 }
 
 /** Restrictions on the clients of a replica. */
@@ -224,20 +228,24 @@ export function passGate(
   const bits = bitsOf(parts, client, command, args);
   if (!checkAuthenticated(client, command, reply)) return 'rejected';
   if (!checkMulti(client, command, reply)) return 'rejected';
-  if (!checkPermitted(parts, client, command, args, reply)) return 'rejected';
+  if ((client.gate & ClientGate.Restricted) !== 0) {
+    const error = parts.acl.refusal(client, command, args);
+    if (error !== undefined) return reject(parts, client, command, args, error, reply);
+  }
   const routed =
     (client.gate & ClientGate.Redirected) === 0
       ? checkSlot(parts, client, command, args, bits, reply)
       : checkRedirect(parts, client, bits, reply);
   if (routed !== 'run') return routed;
   if ((gate & ServerGate.MemoryLimited) !== 0) {
-    if (!checkMemory(parts, command, bits, reply)) return 'rejected';
+    if (!checkMemory(parts, client, command, bits, reply)) return 'rejected';
   }
   if ((gate & ServerGate.HeapLimited) !== 0) {
     if (!checkHeap(parts, client, command, args, bits, reply)) return 'rejected';
   }
   if ((gate & ServerGate.DiskFailing) !== 0) {
-    if (!checkDisk(parts, command, bits, reply)) return 'rejected';
+    const error = diskError(parts, command, bits);
+    if (error !== undefined) return reject(parts, client, command, args, error, reply);
   }
   if ((gate & ServerGate.FewReplicas) !== 0) {
     if (!checkReplicas(command, bits, reply)) return 'rejected';
@@ -248,18 +256,34 @@ export function passGate(
     if (!checkStale(parts, client, command, bits, reply)) return 'rejected';
   }
   if ((gate & ServerGate.Loading) !== 0) {
-    if (!checkLoaded(client, command, bits, reply)) return 'rejected';
+    if (!runsWhileLoading(client, command, bits))
+      return reject(parts, client, command, args, LOADING, reply);
   }
   if ((gate & ServerGate.AsyncLoading) !== 0) {
-    if (!checkAsyncLoading(client, command, reply)) return 'rejected';
+    if (!runsWhileAsyncLoading(client, command))
+      return reject(parts, client, command, args, LOADING, reply);
   }
-  if (isScripting && !checkNotBusy(parts, command, reply)) return 'rejected';
+  const busy = isScripting ? busyError(parts, command) : undefined;
+  if (busy !== undefined) return reject(parts, client, command, args, busy, reply);
   if (!checkNotReplica(client, command, bits, reply)) return 'rejected';
   const isReplica = (client.flags & ClientFlag.Replica) !== 0;
   if ((gate & ServerGate.Paused) !== 0 && !isReplica && parts.pauses.holds(bits)) {
     return 'postponed';
   }
   return 'run';
+}
+
+/** Writes an error that an emulated server may word differently. */
+function reject(
+  { reword }: GateParts,
+  client: Client,
+  command: Command,
+  args: Args,
+  error: string,
+  reply: ReplyWriter,
+): Verdict {
+  reply.error(refusal(command, reword?.(error, client, args) ?? error));
+  return 'rejected';
 }
 
 /** Until a script counts as busy, other commands wait for it, except those flagged `allow_busy`. */
@@ -279,21 +303,6 @@ function checkAuthenticated(client: Client, command: Command, reply: ReplyWriter
 function checkMulti(client: Client, command: Command, reply: ReplyWriter): boolean {
   if (client.transaction === undefined || (command.bits & CommandBit.NoMulti) === 0) return true;
   reply.error(NOT_IN_TRANSACTION.text);
-  return false;
-}
-
-/** ACL: the user must have access to the command and to the keys and channels in its arguments. */
-function checkPermitted(
-  { acl }: GateParts,
-  client: Client,
-  command: Command,
-  args: Args,
-  reply: ReplyWriter,
-): boolean {
-  if ((client.gate & ClientGate.Restricted) === 0) return true;
-  const error = acl.refusal(client, command, args);
-  if (error === undefined) return true;
-  reply.error(refusal(command, error));
   return false;
 }
 
@@ -337,6 +346,7 @@ function checkRedirect(
 /** Makes room; if still over `maxmemory`, rejects commands that may allocate. */
 function checkMemory(
   parts: GateParts,
+  client: Client,
   command: Command,
   bits: number,
   reply: ReplyWriter,
@@ -344,7 +354,9 @@ function checkMemory(
   const { memory } = parts;
   memory.makeRoom();
   if (!memory.isOutOfMemory) return true;
-  const isLimited = command.spec.channels?.use === 'subscribe' && parts.limitsSubscriptions();
+  const isLimited =
+    (command.spec.channels?.use === 'subscribe' && parts.limitsSubscriptions()) ||
+    (isQueued(client, command) && parts.limitsQueuing());
   if (!isLimited && (bits & CommandBit.DenyOom) === 0) return true;
   reply.error(refusal(command, OUT_OF_MEMORY));
   return false;
@@ -366,22 +378,17 @@ function checkHeap(
 
 function needsMemory(client: Client, command: Command, bits: number): boolean {
   // Queuing a command in a transaction also takes memory.
-  const isQueued = client.transaction !== undefined && !command.has(Trait.EndsTransaction);
-  return isQueued || (bits & CommandBit.DenyOom) !== 0;
+  return isQueued(client, command) || (bits & CommandBit.DenyOom) !== 0;
+}
+
+function isQueued(client: Client, command: Command): boolean {
+  return client.transaction !== undefined && !command.has(Trait.EndsTransaction);
 }
 
 /** Rejects writes while persistence is failing, and PING too, so that health checks notice. */
-function checkDisk(
-  { disk }: GateParts,
-  command: Command,
-  bits: number,
-  reply: ReplyWriter,
-): boolean {
-  if (disk.refusal === undefined) return true;
+function diskError({ disk }: GateParts, command: Command, bits: number): string | undefined {
   const isWrite = (bits & CommandBit.Write) !== 0;
-  if (!isWrite && !command.has(Trait.HealthCheck)) return true;
-  reply.error(refusal(command, disk.refusal));
-  return false;
+  return isWrite || command.has(Trait.HealthCheck) ? disk.refusal : undefined;
 }
 
 function checkReplicas(command: Command, bits: number, reply: ReplyWriter): boolean {
@@ -429,10 +436,8 @@ function checkSubscribed(client: Client, command: Command, reply: ReplyWriter): 
 }
 
 /** While the dataset loads, only commands flagged `loading` run. */
-function checkLoaded(client: Client, command: Command, bits: number, reply: ReplyWriter): boolean {
-  if (hasThroughout(client, command, CommandBit.Loading, command.bits & bits)) return true;
-  reply.error(refusal(command, LOADING));
-  return false;
+function runsWhileLoading(client: Client, command: Command, bits: number): boolean {
+  return hasThroughout(client, command, CommandBit.Loading, command.bits & bits);
 }
 
 /** Whether `bits` contains `bit`. For EXEC, every queued command must have the bit too. */
@@ -447,20 +452,15 @@ function hasThroughout(
 }
 
 /** During async loading, only commands flagged `no_async_loading` are rejected. */
-function checkAsyncLoading(client: Client, command: Command, reply: ReplyWriter): boolean {
+function runsWhileAsyncLoading(client: Client, command: Command): boolean {
   let { bits } = command;
   if (command.has(Trait.RunsTransaction)) bits |= client.transaction?.bits ?? 0;
-  if ((bits & CommandBit.NoAsyncLoading) === 0) return true;
-  reply.error(refusal(command, LOADING));
-  return false;
+  return (bits & CommandBit.NoAsyncLoading) === 0;
 }
 
 /** While a script is busy, only commands flagged `allow_busy` run. */
-function checkNotBusy({ scripts }: GateParts, command: Command, reply: ReplyWriter): boolean {
-  const error = scripts.busyError;
-  if (error === undefined || (command.bits & CommandBit.AllowBusy) !== 0) return true;
-  reply.error(refusal(command, error));
-  return false;
+function busyError({ scripts }: GateParts, command: Command): string | undefined {
+  return (command.bits & CommandBit.AllowBusy) === 0 ? scripts.busyError : undefined;
 }
 
 /** Replica connections, which include monitors, may not access the keyspace. */

@@ -58,11 +58,11 @@ export class Runnables {
 
   /**
    * Returns the cached script for a source, compiling it if necessary.
-   * @param isRest whether the source came through the REST API
+   * @param isUpstash whether the source may have Upstash's flags
    * @throws ReplyError
    */
-  ofSource(source: string, isRest = false): Runnable {
-    return this.withCode(this.cached(source, false, isRest));
+  ofSource(source: string, isUpstash = false): Runnable {
+    return this.withCode(this.cached(source, false, isUpstash));
   }
 
   /** Looks up a cached script by the 40 hex digits of its SHA-1 at buf[at]. @throws ReplyError */
@@ -80,8 +80,8 @@ export class Runnables {
   }
 
   /** SCRIPT LOAD: compiles a script and pins it. @returns its SHA-1 @throws ReplyError */
-  load(source: string, isRest: boolean): string {
-    return this.cached(source, true, isRest).name;
+  load(source: string, isUpstash: boolean): string {
+    return this.cached(source, true, isUpstash).name;
   }
 
   /** @param sha case-insensitive */
@@ -133,16 +133,16 @@ export class Runnables {
   }
 
   /** @param pins whether to keep the script until SCRIPT FLUSH @throws ReplyError */
-  private cached(source: string, pins: boolean, isRest: boolean): CachedScript {
+  private cached(source: string, pins: boolean, isUpstash: boolean): CachedScript {
     const { cache } = this;
     const known = cache.find(source);
-    // A source with Upstash's flag is refused over RESP, whether or not it is cached.
-    if (known !== undefined && (isRest || (known.flags & ScriptFlag.Upstash) === 0)) {
+    // A source with Upstash's flag is otherwise refused, whether or not it is cached.
+    if (known !== undefined && (isUpstash || (known.flags & ScriptFlag.Upstash) === 0)) {
       if (pins) cache.pin(known);
       cache.use(known);
       return known;
     }
-    const header = this.header(source, isRest);
+    const header = this.header(source, isUpstash);
     const added = new CachedScript(sha1(source), source, header.flags, pins);
     const script = this.compile(added, header);
     added.codeBytes = script.bytes ?? 0;
@@ -206,7 +206,7 @@ export class Runnables {
   }
 
   /** @throws ReplyError */
-  private header(source: string, isRest: boolean): ScriptHeader {
-    return parseScriptHeader(source, this.hasEngine, isRest);
+  private header(source: string, isUpstash: boolean): ScriptHeader {
+    return parseScriptHeader(source, this.hasEngine, isUpstash);
   }
 }

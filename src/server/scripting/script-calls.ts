@@ -215,7 +215,8 @@ export class ScriptCalls implements ScriptHost {
     if (this.isReadonly) return READ_ONLY;
     if (this.hasWritten || (bits & CommandBit.Write) === 0) return undefined;
     const refusal = this.isObeyed ? undefined : this.parts.refusals.ofCommand();
-    if (refusal !== undefined) return refusal;
+    if (refusal !== undefined)
+      return this.parts.emulation?.reworded(refusal, this.request.args) ?? refusal;
     const hasMemory = this.memoryRefusal === undefined || this.allowsOom || this.isObeyed;
     if (!hasMemory && (bits & CommandBit.DenyOom) !== 0) return `-${this.memoryRefusal}`;
     this.hasWritten = true;

@@ -232,11 +232,10 @@ export class Scripting implements ScriptingApi, ScriptGate {
       return;
     }
     const keyCount = keyCountOf(call.args, call.args.int(2));
-    const isRest = (call.client.flags & ClientFlag.Rest) !== 0;
     this.start(
       call,
       'script',
-      this.runnables.ofSource(call.args.text(1), isRest),
+      this.runnables.ofSource(call.args.text(1), call.takesUpstashFlags),
       keyCount,
       isReadonly,
     );
@@ -572,8 +571,8 @@ export class Scripting implements ScriptingApi, ScriptGate {
 
   // ---- ScriptingApi
 
-  load(source: string, isRest: boolean): string {
-    return this.runnables.load(source, isRest);
+  load(source: string, isUpstash: boolean): string {
+    return this.runnables.load(source, isUpstash);
   }
 
   sourceOf(sha: string): string | undefined {

@@ -53,13 +53,13 @@ function refused(message: string, source: string): ReplyError {
 }
 
 /**
- * @param isRest whether Upstash's additions are accepted. Over RESP they are refused, as by Redis.
+ * @param isUpstash whether Upstash's additions are accepted. Otherwise they are refused, as by Redis.
  * @throws ReplyError if there is a shebang and it is invalid
  */
 export function parseScriptHeader(
   source: string,
   hasEngine: (name: string) => boolean,
-  isRest: boolean,
+  isUpstash: boolean,
 ): ScriptHeader {
   if (!source.startsWith(MARK)) {
     return { engine: DEFAULT_ENGINE, flags: ScriptFlag.Undeclared, body: source };
@@ -74,22 +74,22 @@ export function parseScriptHeader(
   }
   let flags = 0;
   for (const option of options) {
-    if (isRest && option.startsWith(SCRIPT_NAME)) {
+    if (isUpstash && option.startsWith(SCRIPT_NAME)) {
       flags |= ScriptFlag.Upstash;
       continue;
     }
     if (!option.startsWith(FLAGS)) {
       throw new ReplyError(`ERR Unknown lua shebang option: ${option}`);
     }
-    flags |= parseFlags(option.slice(FLAGS.length), isRest);
+    flags |= parseFlags(option.slice(FLAGS.length), isUpstash);
   }
   return { engine, flags, body: source.slice(end) };
 }
 
-function parseFlags(list: string, isRest: boolean): number {
+function parseFlags(list: string, isUpstash: boolean): number {
   if (list === '') return 0;
   const all = list.split(',');
-  const names = isRest ? all.filter((name) => name !== KEY_LOCKING) : all;
+  const names = isUpstash ? all.filter((name) => name !== KEY_LOCKING) : all;
   for (const name of names) {
     if (!isScriptFlag(name)) {
       throw new ReplyError(`ERR Unexpected flag in script shebang: ${name}`);

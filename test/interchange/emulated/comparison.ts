@@ -1,4 +1,4 @@
-/** Sends histories to respd and a real server, and collects the replies and data that differ. */
+/** Sends histories to respd and a real server, and collects the replies, events and data that differ. */
 import { type Exchange, elementsOf, isError, sameBytes } from '../../differential/exchange.js';
 import type { Peer } from '../../differential/known-bugs.js';
 import { latin1 } from '../../differential/pools.js';
@@ -6,7 +6,7 @@ import type { Request } from '../../differential/requests.js';
 import { ruleOf } from '../../differential/rules.js';
 import { Transaction } from '../../differential/transaction.js';
 import { plain, type Received, RespClient, showReply } from '../../support/resp-client.js';
-import { FORMS, Histories, requestOf } from './histories.js';
+import { FORMS, Histories, NORMAL_STATE, requestOf } from './histories.js';
 
 export interface Comparison {
   readonly peer: Peer;
@@ -44,9 +44,13 @@ const OWN_FACTS: Readonly<Record<string, RegExp>> = {
   hpexpiretime: /\d{2,}/g,
 };
 
-/** Yields for each history the number of its requests, and the replies and data that differ. */
+/**
+ * Yields for each history the number of its requests, the replies and data that differ, and the
+ * keyspace notifications of both servers.
+ */
 export async function* compare({ histories, isCluster, peer, ports, seed }: Comparison) {
   const clients = await Promise.all(ports.map((port) => RespClient.connect(port)));
+  const listeners = await Promise.all(ports.map(listen));
   const names = plain(await clients[1].send('COMMAND')).map(([name]) => name.toUpperCase());
   const sent = names.filter((name: string) => isCluster || name !== 'CLUSTER');
   const generator = new Histories(seed, peer, sent);
@@ -55,12 +59,30 @@ export async function* compare({ histories, isCluster, peer, ports, seed }: Comp
   for (let i = 0; i < histories; i++) {
     const { requests, setup } = generator.next();
     await send(placed(setup));
+    await Promise.all(listeners.map(takeEvents));
     const replies = await send(placed(requests));
-    await send([requestOf('RESET')]);
+    await send(['RESET', ...NORMAL_STATE].map(requestOf));
+    const events = await Promise.all(listeners.map(takeEvents));
     const all = [...replies, ...(await readData(send))];
-    yield { count: replies.length, differences: all.filter((one) => !agrees(one)) };
+    const differences = all.filter((one) => !agrees(one));
+    yield { count: replies.length, differences, events, requests };
   }
-  for (const client of clients) client.close();
+  for (const client of [...clients, ...listeners]) client.close();
+}
+
+async function listen(port: number): Promise<RespClient> {
+  const client = await RespClient.connect(port);
+  await client.send('HELLO', 3);
+  await client.send('CONFIG', 'SET', 'notify-keyspace-events', 'EA');
+  client.write('PSUBSCRIBE', '__keyevent@*');
+  await client.nextOutOfBand();
+  return client;
+}
+
+/** The events since the last call, each as its channel and key. */
+async function takeEvents(listener: RespClient): Promise<string[]> {
+  await listener.send('PING');
+  return listener.outOfBand.splice(0).map(({ reply }) => plain(reply, 'latin1').slice(2).join(' '));
 }
 
 /** Odd keys stay in other slots. */
@@ -68,16 +90,15 @@ function inOneSlot(request: Request): Request {
   return request.map((word) => latin1(word.toString('latin1').replace(/^[a-z-]{3,}:/, '{a}$&')));
 }
 
-/** Valkey 9.1 can stall in a long pipeline that continues after a blocked command. */
-async function pipeline(client: RespClient, requests: Request[]): Promise<Received[]> {
-  const end = requests.findIndex(([name]) => /^(b[lrz]|xread|wait)/i.test(`${name}`)) + 1;
-  if (end === 0) return client.pipeline(requests);
-  const first = await client.pipeline(requests.slice(0, end));
-  return [...first, ...(await pipeline(client, requests.slice(end)))];
+/** Valkey 9 can stall in a long pipeline, for example after a blocked command. */
+async function oneByOne(client: RespClient, requests: Request[]): Promise<Received[]> {
+  const replies = [];
+  for (const request of requests) replies.push(...(await client.pipeline([request])));
+  return replies;
 }
 
 async function exchange(clients: RespClient[], requests: Request[]): Promise<Exchange[]> {
-  const [ours, theirs] = await Promise.all(clients.map((client) => pipeline(client, requests)));
+  const [ours, theirs] = await Promise.all(clients.map((client) => oneByOne(client, requests)));
   const transaction = new Transaction();
   return requests.flatMap((request, i) => {
     const replies = { ours: ours[i], theirs: theirs[i], previous: undefined };

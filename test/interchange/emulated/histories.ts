@@ -50,6 +50,10 @@ const RARE = [
   ...['CLIENT LIST', 'CLIENT INFO', 'CLUSTER SLOTS', 'CLUSTER KEYSLOT a', 'ACL GETUSER default'],
 ];
 
+/** States in which a server refuses some commands, with OOM or NOREPLICAS, and the way back. */
+const STATES = ['CONFIG SET maxmemory 1', 'CONFIG SET min-replicas-to-write 1'];
+export const NORMAL_STATE = ['CONFIG SET maxmemory 0', 'CONFIG SET min-replicas-to-write 0'];
+
 export const requestOf = (line: string): Request => line.split(' ').map(latin1);
 
 export class Histories {
@@ -79,6 +83,7 @@ export class Histories {
   next(): { setup: Request[]; requests: Request[] } {
     const { random } = this;
     const setup = ['FLUSHALL', 'ACL DELUSER u v', ...START, `HELLO ${random.pick([2, 3])}`];
+    if (random.chance(0.1)) setup.push(random.pick(STATES));
     const requests = random.chance(0.15) ? this.users() : [];
     const { group } = random.pick(this.forms).spec;
     const related = this.forms.filter(({ spec }) => spec.group === group);

@@ -19,13 +19,15 @@ const OF_ONE_REPLY = [
   /: (arinfo|object encoding|command getkeys\w*|client list .*id) .* => [^-].* <> [^-]/is,
   /^Valkey \S*: cluster shards => \[/is,
 ];
-/** The peer runs what respd refuses, so the rest of the history may differ too. */
+/** One server runs what the other refuses, so the rest of the history may differ too. */
 const OF_THE_DATA = [
   /^Redis 6.* => -ERR Unknown subcommand.* <> \+QUEUED$/s,
   /^Redis 6\S*: (p?expire(at)?|acl setuser|sort) .* => -ERR.* <> [^-]/is,
   /^Redis (6.2|7.0)\S*: xsetid .* => -ERR.* <> \+OK/is,
   /^Valkey \S*: msetex .* => -CROSSSLOT/is,
   /: pfmerge .* => -NOPERM/is,
+  /^Redis 7.4: hp?expire(at)? .* <> -OOM/is,
+  /^Valkey \S*: lrem .* -9223372036854775808 .* <> -ERR value is out of range/is,
 ];
 
 /** The differences of one history that are not listed. Two errors may differ in their texts. */
@@ -43,6 +45,30 @@ export function unexplained(peer: Peer, differences: readonly Exchange[]): strin
     if (!isBug) lines.push(line);
   }
   return lines;
+}
+
+/** The first keyspace notification that differs, with the requests that name its key. */
+export function differentEvents(peer: Peer, { events, requests }): string[] {
+  const lines: string[][] = requests.map((words) => words.map((word) => word.toString('latin1')));
+  const [ours, theirs] = events.map((all: string[]) => comparableEvents(peer, all, lines));
+  const longer = ours.length > theirs.length ? ours : theirs;
+  const at = longer.findIndex((_, i) => ours[i] !== theirs[i]);
+  if (at < 0) return [];
+  const keys = [ours[at], theirs[at]].map((event) => event?.replace(/^\S+ /, ''));
+  const related = lines.filter((words) => words.some((word) => keys.includes(word)));
+  const shown = related.map((words) => words.map((word) => shortened(word)).join(' ')).join('; ');
+  return [`${peer}: ${shortened(ours[at], 50)} <> ${shortened(theirs[at], 50)}, in: ${shown}`];
+}
+
+function comparableEvents(peer: Peer, events: string[], requests: string[][]): string[] {
+  if (peer === 'Redis 6.2') return events.filter((event) => !/:xgroup-\w+consumer /.test(event));
+  // Valkey's MSETEX notifies `set` before `expire`.
+  const hasMsetex = requests.some(([name]) => name.toUpperCase() === 'MSETEX');
+  return peer.startsWith('Valkey') && hasMsetex ? events.toSorted() : events;
+}
+
+function shortened(word = '', length = 20): string {
+  return word.slice(0, length).replace(/[^ -~]/g, '?');
 }
 
 function sameButLag(...replies: string[]): boolean {

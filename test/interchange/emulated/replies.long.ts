@@ -1,6 +1,6 @@
 /**
- * With `emulate`, respd gives the replies of the real server and ends with its data, on random
- * histories. DIFF_SEED selects other histories, DIFF_HISTORIES their number, and DIFF_TALLIES=1 prints
+ * With `emulate`, respd gives the replies and keyspace notifications of the real server and ends with its
+ * data, on random histories. DIFF_SEED selects other histories, DIFF_HISTORIES their number, and DIFF_TALLIES=1 prints
  * the figures.
  */
 import { describe, expect, it } from 'vitest';
@@ -16,7 +16,7 @@ import {
 import { lacks } from '../../support/requirements.js';
 import { ask } from '../../support/resp-client.js';
 import { compare } from './comparison.js';
-import { unexplained } from './remaining.js';
+import { differentEvents, unexplained } from './remaining.js';
 
 const SEED = Number(process.env.DIFF_SEED || 1);
 const HISTORIES = Number(process.env.DIFF_HISTORIES || 100);
@@ -66,6 +66,7 @@ describe.skipIf(lacksSuccessors(VARIABLES) || lacks(redisRequirement(['7.0'])))(
           sent += one.count;
           different += one.differences.length;
           problems.push(...unexplained(peer, one.differences));
+          if (one.differences.length === 0) problems.push(...differentEvents(peer, one));
         }
       }
       if (process.env.DIFF_TALLIES) console.log(`${peer}: ${different} of ${sent} replies differ`);

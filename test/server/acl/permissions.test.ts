@@ -17,6 +17,7 @@ const context = {
   commands: new CommandIndex(table),
   role: () => undefined,
   channelsByDefault: () => false,
+  channelsIfUnmentioned: () => false,
   warn: () => {},
 };
 const permissions = new Permissions();

@@ -15,6 +15,7 @@ const context = {
   commands,
   role: () => undefined,
   channelsByDefault: () => false,
+  channelsIfUnmentioned: () => false,
   warn: (text: string) => void warnings.push(text),
 };
 

@@ -35,6 +35,7 @@ function makeScene() {
     disk: { refusal: 'MISCONF full' },
     scripts: { isSuspended: true, isAnswering: true, busyError: 'BUSY script', bitsOf: () => 0 },
     pauses: { holds: () => true },
+    limitsQueuing: () => false,
     replica: { isReadonly: false, staleRefusal: () => 'MASTERDOWN old' },
   } satisfies GateParts;
   return { bits: 0, client, parts };

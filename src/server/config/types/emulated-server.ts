@@ -7,6 +7,7 @@
 import { onDemand } from '../../../platform/on-demand.js';
 import { type Directive, type DirectiveFacts, type Kind, Refusal } from '../directive.js';
 import { HOSTED_SERVICES, type HostedService } from '../hosted-services.js';
+import { isAmong } from '../server-versions.js';
 
 /** The release series and the modules of each product. */
 const PRODUCTS = {
@@ -86,7 +87,10 @@ function parseService(text: string): EmulatedServer | Refusal {
   const [engine, series, ...words] = listed ?? [product, wanted];
   if (!rest.includes('shuffle')) words.push('shuffle');
   const server = parseProduct([engine, series + patch, ...words].join(' ') + rest);
-  return server instanceof Refusal ? server : { ...server, service };
+  if (server instanceof Refusal) return server;
+  const [versions, changes] = service.except ?? [];
+  const isExcepted = versions !== undefined && isAmong(server, versions);
+  return { ...server, service: isExcepted ? { ...service, ...changes } : service };
 }
 
 function parseProduct(text: string): EmulatedServer | Refusal {

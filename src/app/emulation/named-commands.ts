@@ -1,18 +1,6 @@
-/** The servers and commands that a row of replies.ts, wording.ts or categories.ts applies to. */
+/** The commands that a row of replies.ts, wording.ts or categories.ts applies to. */
 import { Trait } from '../../server/api/traits.js';
 import type { CommandTable, RegisteredCommand } from '../../server/command-table/command-table.js';
-import type { EmulatedServer } from '../../server/config/types/emulated-server.js';
-import { isAvailable } from './availability.js';
-
-export type Servers = (server: EmulatedServer) => boolean;
-
-export function before(since: string, valkeySince?: string): Servers {
-  return (server) => !isAvailable({ since, valkeySince }, server);
-}
-
-export function fromValkey(since: string): Servers {
-  return (server) => isAvailable({ since, onlyIn: 'valkey' }, server);
-}
 
 /** @param names full names separated by spaces, in which `*` matches anything */
 export function commandsNamed(table: CommandTable, names: string): RegisteredCommand[] {
