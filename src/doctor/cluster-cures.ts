@@ -34,6 +34,6 @@ export function downCure(member: Member, view: Reading): string | undefined {
   const forget = manager(`call ${target(view)} CLUSTER FORGET ${member.id}`);
   const revive = member.flags.includes('noaddr')
     ? 'If it has moved, send CLUSTER MEET with its new address.'
-    : 'Start it again.';
+    : 'Start it again. If it is running, check that the network lets the other nodes connect to its bus port.';
   return `${revive} If it is gone for good, run ${forget}.`;
 }

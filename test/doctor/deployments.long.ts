@@ -61,8 +61,9 @@ onBoth((servers) => {
   });
 
   test('Sentinels with their own password, which fail one by one', async () => {
-    const master = await servers.start('requirepass data');
-    const replica = await servers.replicaOf(master, 'requirepass data', 'masterauth data');
+    const passwords = ['requirepass data', 'masterauth data'];
+    const master = await servers.start(...passwords);
+    const replica = await servers.replicaOf(master, ...passwords);
     const lines = [
       'requirepass own',
       `sentinel monitor m 127.0.0.1 ${master.port} 2`,

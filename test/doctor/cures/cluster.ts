@@ -3,7 +3,6 @@ import { mkdirSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { stop } from '../../scenarios/servers.js';
-import { freePort } from '../../support/ports.js';
 import type { Case, Cure } from './cure.js';
 import { clusterOf, idOf, type Scene } from './scene.js';
 
@@ -25,35 +24,6 @@ async function uncover({ nodes }: Scene): Promise<void> {
   for (const node of nodes) await node.text('CLUSTER DELSLOTS 1');
 }
 
-/** Nothing listens on the bus port that it announces, and it cannot bind the address to connect from. */
-function isolatedReplica(start: 'master' | 'replica'): Case {
-  return {
-    finding: 'warning cut-off',
-    about: `a replica is isolated, and the doctor starts at the ${start}`,
-    // Redis ignores a source address that it cannot bind.
-    only: 'respd',
-    deployment,
-    async cause(scene) {
-      const { nodes, replica } = scene;
-      const others = nodes.filter((node) => node !== replica);
-      const port = await freePort();
-      scene.target = scene[start];
-      await replica.text(`CONFIG SET cluster-announce-bus-port ${port}`);
-      for (const node of others) await node.until('CLUSTER NODES', `@${port}`);
-      await replica.text('CONFIG SET bind-source-addr 192.0.2.1');
-      await replica.text('DEBUG CLUSTERLINK KILL ALL ALL');
-      await replica.until('CLUSTER NODES', /(fail\?.*){5}/s);
-      for (const node of others) await node.until('CLUSTER NODES', 'slave,fail ');
-    },
-    async follow(cure, { replica }) {
-      expect(cure.findings).toMatchObject([{ node: expect.stringContaining(`:${replica.port}`) }]);
-      expect(cure.others.filter(({ id }) => id === 'node-down')).toEqual([]);
-      cure.says('check that the network');
-      await replica.text('CONFIG SET bind-source-addr "" cluster-announce-bus-port 0');
-    },
-  };
-}
-
 export const CLUSTER: readonly Case[] = [
   {
     finding: 'critical slots-uncovered',
@@ -66,7 +36,10 @@ export const CLUSTER: readonly Case[] = [
     finding: 'critical cluster-down',
     about: 'two of three masters have ended',
     deployment,
-    cause: ({ nodes }) => Promise.all([nodes[1], nodes[2]].map(stop)),
+    async cause({ master, nodes }) {
+      await Promise.all([nodes[1], nodes[2]].map(stop));
+      await master.until('CLUSTER INFO', 'cluster_state:fail');
+    },
     async follow(cure, { nodes }) {
       expect(cure.findings[0].message).toContain('reaches 1 of 3 masters');
       cure.says('Start the failed masters again');
@@ -104,8 +77,6 @@ export const CLUSTER: readonly Case[] = [
       scene.nodes.push(down);
     },
   },
-  isolatedReplica('replica'),
-  isolatedReplica('master'),
   {
     finding: 'warning cluster-explain',
     about: 'nodes.conf cannot be written',

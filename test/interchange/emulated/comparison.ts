@@ -65,7 +65,7 @@ export async function* compare({ histories, isCluster, peer, ports, seed }: Comp
     const events = await Promise.all(listeners.map(takeEvents));
     const all = [...replies, ...(await readData(send))];
     const differences = all.filter((one) => !agrees(one));
-    yield { count: replies.length, differences, events, requests };
+    yield { count: replies.length, differences, events, requests: placed(requests) };
   }
   for (const client of [...clients, ...listeners]) client.close();
 }

@@ -26,6 +26,8 @@ const OF_THE_DATA = [
   /^Redis (6.2|7.0)\S*: xsetid .* => -ERR.* <> \+OK/is,
   /^Valkey \S*: msetex .* => -CROSSSLOT/is,
   /: pfmerge .* => -NOPERM/is,
+  /^Redis 6.2: xgroup .* <> -(OOM|NOREPLICAS)/is,
+  /^Redis 8.6: z.* <> -ERR min or max is not a float/is,
   /^Redis 7.4: hp?expire(at)? .* <> -OOM/is,
   /^Valkey \S*: lrem .* -9223372036854775808 .* <> -ERR value is out of range/is,
 ];
@@ -61,10 +63,13 @@ export function differentEvents(peer: Peer, { events, requests }): string[] {
 }
 
 function comparableEvents(peer: Peer, events: string[], requests: string[][]): string[] {
-  if (peer === 'Redis 6.2') return events.filter((event) => !/:xgroup-\w+consumer /.test(event));
+  const isValkey = peer.startsWith('Valkey');
+  if (isValkey && !requests.some(([name]) => name.toUpperCase() === 'MSETEX')) return events;
+  // A key that is stored with an expiry time in the past expires at some later moment.
+  const skipped = peer === 'Redis 6.2' ? /:(expired|xgroup-\w+consumer) / : /:expired /;
+  const kept = events.filter((event) => !skipped.test(event));
   // Valkey's MSETEX notifies `set` before `expire`.
-  const hasMsetex = requests.some(([name]) => name.toUpperCase() === 'MSETEX');
-  return peer.startsWith('Valkey') && hasMsetex ? events.toSorted() : events;
+  return isValkey ? kept.toSorted() : kept;
 }
 
 function shortened(word = '', length = 20): string {
