@@ -39,6 +39,15 @@ export const KEEP_SETTING = 'Make the same change in the configuration file.';
 export const RESET_COUNT =
   '`CONFIG RESETSTAT` clears this finding, and all other counters of INFO.';
 
+/** Follows the advice to start a master again. */
+export const ONLY_WITH_DATA =
+  'Before you start a master, make sure that it has its data on disk, because its replicas will copy whatever it loads.';
+
+/** Whether a cluster or Sentinels decide which node is the master. */
+export function failsOver(node: Reading, all: readonly Reading[]): boolean {
+  return node.isInCluster || all.some(({ role }) => role === 'sentinel');
+}
+
 export const MB = 1024 ** 2;
 export const HOUR_SECONDS = 3600;
 export const DAY_SECONDS = 24 * HOUR_SECONDS;

@@ -1,6 +1,6 @@
 /** The cures of a cluster's problems that run `respd cli --cluster`, with its addresses and IDs filled in. */
 import { parseAddress } from '../cluster/nodes-table.js';
-import { hasSlots, type Member } from '../cluster/problems.js';
+import { hasSlots, isWorking, type Member, replicasOf } from '../cluster/problems.js';
 import type { Reading } from './reading.js';
 
 export function manager(words: string): string {
@@ -28,12 +28,16 @@ export function coverageCure(node: Reading): string {
 
 /** @returns undefined where the cure of CLUSTER EXPLAIN is complete */
 export function downCure(member: Member, view: Reading): string | undefined {
-  if (hasSlots(member) || !member.flags.some((flag) => flag === 'fail' || flag === 'noaddr'))
-    return undefined;
+  const isReplaced = member.flags.includes('noaddr');
+  if (!isReplaced && !member.flags.includes('fail')) return undefined;
   // A node that is not told brings it back to the others after a minute.
   const forget = manager(`call ${target(view)} CLUSTER FORGET ${member.id}`);
-  const revive = member.flags.includes('noaddr')
-    ? 'If it has moved, send CLUSTER MEET with its new address.'
+  const revive = isReplaced
+    ? 'If it has moved, send CLUSTER MEET with its new address. If it has restarted without its nodes.conf, it is a new node now.'
     : 'Start it again. If it is running, check that the network lets the other nodes connect to its bus port.';
-  return `${revive} If it is gone for good, run ${forget}.`;
+  if (!hasSlots(member)) return `${revive} If it is gone for good, run ${forget}.`;
+  const successor = replicasOf(member, view.members).find(isWorking);
+  if (successor !== undefined)
+    return `If its replica ${successor.name} does not take over, send that replica \`CLUSTER FAILOVER FORCE\`. Then run the doctor again.`;
+  return `${revive} If its data is lost for good, run ${forget}, and then the doctor again.`;
 }

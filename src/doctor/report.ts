@@ -10,7 +10,7 @@ export interface Finding {
   /** The name of the check. */
   id: string;
   severity: Severity;
-  /** An address; empty for the standalone server of a web UI. */
+  /** An address, or the ID of a cluster node that has none. Empty for the standalone server of a web UI. */
   node: string;
   message: string;
   figures: Record<string, number | string>;

@@ -218,10 +218,15 @@ describe('BullMQ on respd', () => {
   queueTests(() => createServer({ port: 0 }));
 });
 
-describe.each(HOSTED_SERVICES)('BullMQ as on $title', ({ name, oneSlotExcept }) => {
-  const prefix = oneSlotExcept === undefined ? 'bull' : '{bull}';
-  queueTests(() => createServer({ emulate: `${name} shuffle=1` }), prefix);
-});
+describe.each(HOSTED_SERVICES)(
+  'BullMQ as on $title',
+  ({ name, notInTransaction, oneSlotExcept }) => {
+    const prefix = oneSlotExcept === undefined ? 'bull' : '{bull}';
+    // A flow sends scripts in a transaction, which ElastiCache Serverless refuses before Valkey 9.
+    const version = notInTransaction === undefined ? '' : ':9';
+    queueTests(() => createServer({ emulate: `${name}${version} shuffle=1` }), prefix);
+  },
+);
 
 describeWithRedis('BullMQ on redis-server', () => {
   queueTests(async () => {

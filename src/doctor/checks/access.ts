@@ -3,7 +3,15 @@
 import { parseAddress } from '../../cluster/nodes-table.js';
 import { isLocal, OPEN_ACCESS, publicAddresses } from '../../server/clients/access-advice.js';
 import type { Reply } from '../../server/network/link.js';
-import { type Check, DAY_SECONDS, durationText, found, KEEP_SETTING, warningIf } from '../check.js';
+import {
+  type Check,
+  DAY_SECONDS,
+  durationText,
+  failsOver,
+  found,
+  KEEP_SETTING,
+  warningIf,
+} from '../check.js';
 import { fieldsOf, itemsOf, type Reading, Unread } from '../reading.js';
 
 const EXPIRY_SECONDS = 14 * DAY_SECONDS;
@@ -45,7 +53,7 @@ export const ACCESS: readonly Check[] = [
         'This Sentinel needs no password: anyone who can connect can redirect its clients.';
       const cure =
         'First send every Sentinel `SENTINEL CONFIG SET sentinel-user default` and `SENTINEL CONFIG SET sentinel-pass PASSWORD`, and let their clients log in as the user default with that password. ' +
-        'Then send every Sentinel `ACL SETUSER default resetpass >PASSWORD` and `SENTINEL FLUSHCONFIG`.';
+        "Then send every Sentinel `ACL SETUSER default resetpass '>PASSWORD'` and `SENTINEL FLUSHCONFIG`.";
       yield found('warning', [message, cure], { addresses: host });
     },
   },
@@ -126,7 +134,7 @@ export const ACCESS: readonly Check[] = [
       if (difference === undefined) return;
       const message = `These users differ from those of ${difference.other}: ${difference.names}.`;
       const cure =
-        'Users are not replicated. Decide which node has the right rules in `ACL LIST`, and send the other nodes `ACL SETUSER NAME reset RULES`. Delete a user that is not needed with ACL DELUSER. Make the same change in the ACL file or the configuration file.';
+        'Users are not replicated. Decide which node has the right rules in `ACL LIST`, and send the other nodes `ACL SETUSER NAME reset RULES`. In a shell, quote each rule. Delete a user that is not needed with ACL DELUSER. Make the same change in the ACL file or the configuration file.';
       yield found(warningIf(failsOver(node, all)), [message, cure], difference);
     },
   },
@@ -157,17 +165,24 @@ function passwordSteps(node: Reading): string {
   const require = '`CONFIG SET requirepass PASSWORD`';
   const hasPeers =
     node.isInCluster || node.role === 'replica' || node.text('repl_backlog_active') === '1';
-  if (!hasPeers) return `First ${clients}. Then send ${require}. ${KEEP_SETTING}`;
+  if (!hasPeers)
+    return `First ${clients}. Then send ${require}. ${keepPassword(node, 'the server')}`;
   return (
     `First ${clients}. ` +
     'Send `CONFIG SET masteruser default` and `CONFIG SET masterauth PASSWORD` to every master and replica that has no masteruser. ' +
     'If there are Sentinels, send each `SENTINEL SET NAME auth-user default auth-pass PASSWORD`. ' +
-    `Only then send ${require} to every master and replica. Make the same changes in their configuration files.`
+    `Only then send ${require} to every master and replica. ${keepPassword(node, 'each of them')}`
   );
 }
 
-function failsOver(node: Reading, all: readonly Reading[]): boolean {
-  return node.isInCluster || all.some(({ role }) => role === 'sentinel');
+/** A `user default` line or an ACL file overrides a `requirepass` that is only added to the configuration. */
+function keepPassword(node: Reading, servers: string): string {
+  const hasFile = Boolean(node.text('config_file'));
+  const commands = [hasFile && '`CONFIG REWRITE`', node.config('aclfile') && '`ACL SAVE`'];
+  const saves = commands.filter(Boolean).join(' and ');
+  const options = hasFile ? '' : `Add the same settings to the options of ${servers}.`;
+  const send = saves && `To keep the password after a restart, send ${servers} ${saves}.`;
+  return `${send} ${options}`.trim();
 }
 
 /** Where other hosts can connect, as far as `protected-mode` and client certificates allow. */

@@ -12,7 +12,7 @@ import {
 import type { ClusterProblemKind } from '../../server/api/cluster/cluster.js';
 import { humanBytes } from '../../text/memory-units.js';
 import type { Problem } from '../../text/problem.js';
-import { type Check, found, KEEP_SETTING, MB, warningIf } from '../check.js';
+import { type Check, found, KEEP_SETTING, MB, ONLY_WITH_DATA, warningIf } from '../check.js';
 import {
   addReplica,
   coverageCure,
@@ -96,7 +96,7 @@ export const CLUSTER: readonly Check[] = [
             hasSlots(member) ? 'critical' : otherwise,
             [problem[0], downCure(member, view) ?? problem[1]],
             { id: member.id, slots: member.slots.length },
-            member.name,
+            member.flags.includes('noaddr') ? member.id : member.name,
           );
         }
       }
@@ -310,7 +310,7 @@ function whyDown(node: Reading): Problem {
   const [noQuorum] = (members && quorumProblem(members)) ?? [];
   const [uncovered] = (members && coverageProblem(members)) ?? [];
   if (noQuorum === undefined && uncovered !== undefined) return [uncovered, coverageCure(node)];
-  const restart = 'Start the failed masters again, or repair the network between the nodes.';
+  const restart = `Cure the findings about the failed masters first: start them again, or repair the network between the nodes. ${ONLY_WITH_DATA}`;
   if (noQuorum === undefined) return ['', restart];
   return [
     noQuorum,

@@ -84,7 +84,7 @@ export const MEMORY: readonly Check[] = [
       const keys = node.number('evicted_keys');
       if (!(keys > 0) || node.text('aof_enabled') !== '1') return;
       const message = `This server keeps an AOF, but has evicted keys: ${keys}. A restart does not bring them back.`;
-      const cure = `A cache needs no cure. If any key must not be lost, send ${EVICT_NONE} and ${RAISE}. ${EVERYWHERE} ${RESET_COUNT}`;
+      const cure = `A cache needs no cure. If any key must not be lost, first send ${RAISE}, and then ${EVICT_NONE}. ${EVERYWHERE} ${RESET_COUNT}`;
       yield found('notice', [message, cure], { keys });
     },
   },

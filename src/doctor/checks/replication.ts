@@ -7,9 +7,11 @@ import {
   type Check,
   durationText,
   type Found,
+  failsOver,
   found,
   KEEP_SETTING,
   MB,
+  ONLY_WITH_DATA,
   RESET_COUNT,
   warningIf,
 } from '../check.js';
@@ -86,7 +88,7 @@ export const REPLICATION: readonly Check[] = [
       const state =
         downSeconds < 0 ? 'has never been up' : `has been down for ${durationText(downSeconds)}`;
       const message = `The link to the master ${master} ${state}.${error ? ` ${error}` : ''}`;
-      const cure = linkCure(master, all, failures);
+      const cure = linkCure(node, master, all, failures);
       yield found(isRefusing ? 'critical' : 'warning', [message, cure], figures);
     },
   },
@@ -193,12 +195,20 @@ export const REPLICATION: readonly Check[] = [
 ];
 
 /** Where to look depends on whether the master has answered the doctor. */
-function linkCure(master: string, all: readonly Reading[], failures: readonly Failure[]): string {
+function linkCure(
+  replica: Reading,
+  master: string,
+  all: readonly Reading[],
+  failures: readonly Failure[],
+): string {
   const state = failures.find(({ address }) => address === master)?.state;
   if (state === 'frozen') return 'The master is frozen. The link returns when the master answers.';
-  if (state === 'absent')
-    return 'The doctor cannot connect to the master either. Start it, after making sure that it has its data: this replica will copy it. If the master is lost, promote a replica with `REPLICAOF NO ONE`.';
   const isUp = all.some(({ address }) => address === master);
+  // A failover would demote a replica that was promoted by hand, and discard its writes.
+  if (!isUp && failsOver(replica, all))
+    return `If the master is down, wait for the failover, and do not promote a replica by hand. If no failover happens, run the doctor again. ${ONLY_WITH_DATA}`;
+  if (state === 'absent')
+    return `The doctor cannot connect to the master either. If Sentinels monitor it, run the doctor on a Sentinel instead. Otherwise start the master again, or promote a replica with \`REPLICAOF NO ONE\` if the master is lost. ${ONLY_WITH_DATA}`;
   return `${isUp ? 'The master answers the doctor. ' : ''}This replica's log has the cause. If the login is refused, send \`CONFIG SET masterauth PASSWORD\`. ${KEEP_SETTING} Otherwise check ${isUp ? '' : 'the master and '}the network.`;
 }
 

@@ -1,5 +1,5 @@
 /** Checks of what the Sentinels know: whether each master is up, and could fail over. */
-import { type Check, found } from '../check.js';
+import { type Check, found, ONLY_WITH_DATA } from '../check.js';
 import type { Fields, Group, Reading } from '../reading.js';
 import {
   addressOf,
@@ -19,7 +19,7 @@ export const SENTINEL: readonly Check[] = [
     id: 'cut-off',
     on: 'sentinel',
     page: 'sentinel.md#authentication-and-tls',
-    *find({ groups }, all) {
+    *find({ groups, isRespd }, all) {
       for (const group of groups) {
         const { master, name, sentinels } = group;
         const missed = nodesOf(group).filter(
@@ -38,9 +38,15 @@ export const SENTINEL: readonly Check[] = [
             : "Check this Sentinel's log, and its network path to those nodes. They need no restart.";
         const views = viewsOf(name, all);
         const isSeenByNone = views.length > 1 && views.every((view) => isSdown(view.master));
+        const isCritical = missed.includes(master) && isSeenByNone;
+        const effect =
+          isCritical && !isRespd ? ' It may then complete a failover that it has begun.' : '';
         yield found(
-          missed.includes(master) && isSeenByNone ? 'critical' : 'warning',
-          [`This Sentinel regards nodes of ${name} as down that answer others: ${nodes}.`, cure],
+          isCritical ? 'critical' : 'warning',
+          [
+            `This Sentinel regards nodes of ${name} as down that answer others: ${nodes}.`,
+            cure + effect,
+          ],
           { name, nodes },
         );
       }
@@ -52,8 +58,11 @@ export const SENTINEL: readonly Check[] = [
     page: 'sentinel.md#removing-dead-replicas-and-sentinels',
     *find(node, all) {
       for (const { master, name, replicas, sentinels } of trustedGroups(node, all)) {
-        const forget = `Start it again. If it is gone for good, send \`SENTINEL RESET ${name}\` to each Sentinel, 30 seconds apart.`;
-        const failOver = `Start it again, or continue its process. If it is lost and no failover begins, send one Sentinel \`SENTINEL FAILOVER ${name}\`.`;
+        // A Sentinel finds the replicas again only through their master.
+        const forget = isSdown(master)
+          ? 'Start it again. Do not send SENTINEL RESET while the master is down.'
+          : `Start it again. If it is gone for good, send \`SENTINEL RESET ${name}\` to each Sentinel, 30 seconds apart.`;
+        const failOver = `Wait for the failover. If none begins, send one Sentinel \`SENTINEL FAILOVER ${name}\`. Then start this server again, or continue its process. ${ONLY_WITH_DATA}`;
         for (const [role, nodes, cure, login] of [
           ['master', [master], failOver, serverLogin(name)],
           ['replica', replicas, forget, serverLogin(name)],
@@ -79,6 +88,11 @@ export const SENTINEL: readonly Check[] = [
     on: 'sentinel',
     page: SETUP,
     *find(node, all) {
+      if (node.groups.length === 0 && node === all[0])
+        yield found('notice', [
+          'This Sentinel monitors no master.',
+          'Send it `SENTINEL MONITOR NAME HOST PORT QUORUM`, or run the doctor on another Sentinel.',
+        ]);
       for (const group of trustedGroups(node, all)) {
         const { master, name, sentinels } = group;
         const left = sentinels.filter((peer) => hasLeft(peer, name, all));
@@ -135,7 +149,7 @@ export const SENTINEL: readonly Check[] = [
 const SENTINEL_LOGIN = '`SENTINEL CONFIG SET sentinel-pass PASSWORD`';
 
 function serverLogin(name: string): string {
-  return `\`SENTINEL SET ${name} auth-pass PASSWORD\``;
+  return `\`SENTINEL SET ${name} auth-pass PASSWORD\` (and correct its auth-user, if any)`;
 }
 
 /** A Sentinel that is cut off from a master learns nothing new of that master's replicas and Sentinels. */

@@ -7,12 +7,9 @@ const DELAY_MS = 100;
 const SHOWN_COMPLETIONS = 30;
 const NO_HINT: CommandHint = { hint: '', begun: '', completions: [] };
 
-/**
- * @param next gets the focus if Tab has nothing to complete
- * @returns the element to show below `field`, and what to call after setting the field's value
- */
-export function consoleHints(field: HTMLInputElement, next: HTMLElement) {
-  const element = el('div', { class: 'hints note', id: 'hints' });
+/** @returns the element to show below `field`, and what to call after setting the field's value */
+export function consoleHints(field: HTMLInputElement) {
+  const element = el('div', { class: 'hints note', id: 'hints', tabindex: '-1' });
   let timer: number | undefined;
   const withHint = async (use: (reply: CommandHint) => void) => {
     const line = field.value;
@@ -51,7 +48,7 @@ export function consoleHints(field: HTMLInputElement, next: HTMLElement) {
     withHint(({ begun, completions }) => {
       const word = commonStart(completions);
       if (word.length > begun.length) complete(field.value, begun, word);
-      else next.focus();
+      else if (completions.length === 0) element.focus();
     });
   });
   return { element, update };

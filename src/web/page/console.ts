@@ -23,8 +23,7 @@ export function showConsole(main: HTMLElement, { failed, mayWrite }: Viewer) {
   const database = databaseField();
   const field = input({ placeholder: 'SET greeting hello', required: true, autocapitalize: 'off' });
   const replies = el('section', { class: 'panel replies', role: 'log', hidden: true });
-  const run = el('button', {}, 'Run');
-  const hints = consoleHints(field, run);
+  const hints = consoleHints(field);
   let at = typed.length;
   field.addEventListener('keydown', (event) => {
     const step = STEPS[event.key];
@@ -54,7 +53,8 @@ export function showConsole(main: HTMLElement, { failed, mayWrite }: Viewer) {
       submit,
       el('label', {}, 'Database', database),
       el('label', { class: 'wide' }, 'Command', field),
-      run,
+      // If Tab led here, the next space would run a half-typed command. Enter runs a command.
+      el('button', { tabindex: '-1' }, 'Run'),
     ),
     hints.element,
     replies,

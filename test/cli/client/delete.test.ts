@@ -91,3 +91,12 @@ test('covers a whole cluster, unless slots are moving', async () => {
   );
   expect([a, b].flatMap(({ server }) => server.keys())).toEqual(['kept']);
 });
+
+test('it warns on a replica', async () => {
+  const master = await opened.server({ data: { k: 1 } });
+  const replica = await opened.server({ replicaof: { host: '127.0.0.1', port: master.port } });
+  await expect.poll(() => replica.keys()).toEqual(['k']);
+  expect((await cli(replica, '--delete --pattern k')).err).toMatch(
+    /^Warning: this server is a replica/,
+  );
+});

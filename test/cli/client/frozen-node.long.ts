@@ -8,18 +8,22 @@ import { TcpProcess } from '../../support/tcp-process.js';
 
 const opened = new Opened();
 
-test('an export names a frozen server, and continues when it answers', async () => {
-  const server = await TcpProcess.start(opened, 'respd', []);
-  await server.text('SET k v');
-  signal(server, 'SIGSTOP');
-  const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
-  let reports = '';
-  stderr.on('data', (bytes) => {
-    reports += bytes;
-  });
-  const args = ['-p', `${server.port}`, '--export', '-'];
-  const status = runClient(args, 'respd cli', { stdin, stdout, stderr, env: {} });
-  await expect.poll(() => reports).toContain(`${server.address} has not answered for 5 s`);
-  signal(server, 'SIGCONT');
-  expect([await status, reports]).toEqual([0, expect.stringContaining('Exported 1 key')]);
-});
+test.each(['0', '1'])(
+  'an export of database %s names a frozen server, and then continues',
+  async (db) => {
+    const server = await TcpProcess.start(opened, 'respd', []);
+    await server.text(`SELECT ${db}`);
+    await server.text('SET k v');
+    signal(server, 'SIGSTOP');
+    const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
+    let reports = '';
+    stderr.on('data', (bytes) => {
+      reports += bytes;
+    });
+    const args = ['-p', `${server.port}`, '-n', db, '--export', '-'];
+    const status = runClient(args, 'respd cli', { stdin, stdout, stderr, env: {} });
+    await expect.poll(() => reports).toContain(`${server.address} has not answered for 5 s`);
+    signal(server, 'SIGCONT');
+    expect([await status, reports]).toEqual([0, expect.stringContaining('Exported 1 key')]);
+  },
+);

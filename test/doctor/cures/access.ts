@@ -2,7 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { stop } from '../../scenarios/servers.js';
 import { freePort } from '../../support/ports.js';
+import { text } from '../../support/resp-client.js';
 import { certificate } from '../harness.js';
 import type { Case, Cure } from './cure.js';
 import { type Scene, withSentinels } from './scene.js';
@@ -33,6 +35,12 @@ async function setPassword(cure: Cure, scene: Scene): Promise<void> {
   scene.args = ['-a', 'pw'];
   for (const node of nodes) await node.text('CLIENT KILL TYPE normal');
   for (const each of sentinels) await each.until('SENTINEL MASTER m', / flags master /);
+  await cure.send('CONFIG REWRITE', {}, nodes);
+  if (cure.text.includes('ACL SAVE')) await cure.send('ACL SAVE', {}, nodes);
+  await scene.whilePaused(() => scene.expectLinked());
+  await stop(scene.replica);
+  await scene.replica.run();
+  expect(await text(await scene.servers.opened.client(scene.replica), 'PING')).toContain('NOAUTH');
 }
 
 function renewal(finding: string, from: number, to: number): Case {
@@ -59,6 +67,27 @@ function renewal(finding: string, from: number, to: number): Case {
 
 export const ACCESS: readonly Case[] = [
   { finding: 'warning no-password', about: 'with a replica', lines: OPEN, follow: setPassword },
+  {
+    finding: 'warning no-password',
+    about: 'with a line for the default user, as CONFIG REWRITE writes it',
+    lines: [...OPEN, 'user default on nopass ~* &* +@all'],
+    follow: setPassword,
+  },
+  {
+    finding: 'warning no-password',
+    about: 'with an ACL file',
+    async deployment(scene) {
+      const withFile = () => {
+        const file = join(scene.servers.opened.folder(), 'users.acl');
+        writeFileSync(file, 'user default on nopass ~* &* +@all\n');
+        return `aclfile ${file}`;
+      };
+      scene.master = await scene.start(withFile());
+      scene.replica = await scene.start(withFile(), `replicaof 127.0.0.1 ${scene.master.port}`);
+    },
+    lines: OPEN,
+    follow: setPassword,
+  },
   {
     finding: 'warning no-password',
     about: 'under Sentinels',

@@ -1,5 +1,5 @@
 /** The cures for clusters. */
-import { mkdirSync, rmdirSync } from 'node:fs';
+import { mkdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { stop } from '../../scenarios/servers.js';
@@ -42,7 +42,7 @@ export const CLUSTER: readonly Case[] = [
     },
     async follow(cure, { nodes }) {
       expect(cure.findings[0].message).toContain('reaches 1 of 3 masters');
-      cure.says('Start the failed masters again');
+      cure.says('start them again');
       await Promise.all([nodes[1].run(), nodes[2].run()]);
     },
   },
@@ -61,6 +61,38 @@ export const CLUSTER: readonly Case[] = [
       for (const node of scene.nodes) expect(await node.text('CLUSTER NODES')).not.toContain(id);
       await addReplica(cure, scene);
       scene.replica = scene.nodes.at(-1);
+    },
+  },
+  {
+    finding: 'critical node-down',
+    about: 'a master returns without its files, and its replica does not take over',
+    // A Redis replica copies the empty node at its master's address.
+    only: 'respd',
+    deployment,
+    async cause(scene) {
+      const { master, replica } = scene;
+      scene.worker.isPaused = true;
+      scene.target = replica;
+      await master.until('WAIT 1 100', ':1');
+      await scene.expectLinked();
+      await replica.text('CONFIG SET cluster-replica-no-failover yes');
+      await stop(master);
+      for (const node of scene.nodes.slice(1)) await node.until('CLUSTER NODES', 'master,fail ');
+      for (const name of ['nodes.conf', 'appendonlydir'])
+        rmSync(join(master.dir, name), { recursive: true });
+      await master.run();
+      await replica.until('CLUSTER NODES', 'noaddr');
+    },
+    async follow(cure, scene) {
+      const { master, replica } = scene;
+      cure.says(`:${replica.port}`);
+      await cure.send('CLUSTER FAILOVER', {}, [replica]);
+      await scene.remove(master);
+      for (const node of scene.nodes) await node.until('CLUSTER INFO', 'cluster_state:ok');
+      await (await cure.next('warning node-down')).run('--cluster call');
+      await addReplica(cure, scene);
+      [scene.master, scene.replica] = [replica, scene.nodes.at(-1)];
+      scene.worker.isPaused = false;
     },
   },
   {

@@ -72,8 +72,9 @@ export const MEMORY: readonly Case[] = [
     },
     async follow(cure, { master, nodes }) {
       expect(cure.findings[0].figures.keys).toBeGreaterThan(500);
-      await cure.send('CONFIG SET maxmemory-policy noeviction', {}, nodes);
+      cure.says('first send `CONFIG SET maxmemory SIZE`');
       await cure.send('CONFIG SET maxmemory SIZE', { SIZE: '100mb' }, nodes);
+      await cure.send('CONFIG SET maxmemory-policy noeviction', {}, nodes);
       await cure.send('CONFIG RESETSTAT');
       await repeat(master, 3000, (i) => ['SET', `session:${i}`, VALUE, 'EX', 1000]);
     },

@@ -77,7 +77,7 @@ export const REPLICATION: readonly Case[] = [
       await stop(scene.master);
     },
     async follow(cure, { master }) {
-      cure.says('The doctor cannot connect to the master either. Start it');
+      cure.says('Otherwise start the master again');
       await master.run();
     },
   },
@@ -176,6 +176,8 @@ export const SENTINEL: readonly Case[] = [
   {
     finding: 'critical cut-off',
     about: 'all Sentinels have a wrong auth-pass',
+    // Redis's Sentinels may fail over as soon as they can log in, as the cure says.
+    only: 'respd',
     deployment: withSentinels,
     lines: PASSWORDS,
     cause: (scene) =>
@@ -231,6 +233,33 @@ export const SENTINEL: readonly Case[] = [
       signal(scene.master, 'SIGCONT');
       for (const each of scene.sentinels) await each.until('SENTINEL MASTER m', / flags master /);
       await sendToSentinels(scene, 'SENTINEL SET m quorum 2');
+    },
+  },
+  {
+    finding: 'critical node-down',
+    about: 'a master without persistence has ended, and so have two Sentinels',
+    deployment: withSentinels,
+    lines: ['appendonly no'],
+    async cause(scene) {
+      const [first, ...others] = scene.sentinels;
+      scene.worker.isPaused = true;
+      await scene.master.until('WAIT 1 100', ':1');
+      await scene.expectLinked();
+      await first.text('SENTINEL SET m down-after-milliseconds 2000');
+      for (const node of [...others, scene.master]) await node.close();
+      await first.until('SENTINEL SENTINELS m', /(s_down.*){2}/s);
+    },
+    async follow(cure, scene) {
+      const { master, replica, sentinels } = scene;
+      for (const { cure: text } of cure.others)
+        expect(text).not.toMatch(/`(REPLICAOF|SENTINEL RESET)/);
+      await sentinels[0].until(cure.command('SENTINEL FAILOVER'), 'OK');
+      await sentinels[0].until('SENTINEL GET-MASTER-ADDR-BY-NAME m', `${replica.port}`);
+      cure.says('Then start this server again');
+      for (const node of [...sentinels.slice(1), master]) await node.run();
+      await master.until('INFO replication', 'role:slave');
+      [scene.master, scene.replica] = [replica, master];
+      scene.worker.isPaused = false;
     },
   },
   {

@@ -90,15 +90,16 @@ function inOneSlot(request: Request): Request {
   return request.map((word) => latin1(word.toString('latin1').replace(/^[a-z-]{3,}:/, '{a}$&')));
 }
 
-/** Valkey 9 can stall in a long pipeline, for example after a blocked command. */
-async function oneByOne(client: RespClient, requests: Request[]): Promise<Received[]> {
-  const replies = [];
-  for (const request of requests) replies.push(...(await client.pipeline([request])));
-  return replies;
+/** Valkey 9.1 can stall in a long pipeline that continues after a blocked command. */
+async function pipeline(client: RespClient, requests: Request[]): Promise<Received[]> {
+  const end = requests.findIndex(([name]) => /^(b[lrz]|xread|wait)/i.test(`${name}`)) + 1;
+  if (end === 0) return client.pipeline(requests);
+  const first = await client.pipeline(requests.slice(0, end));
+  return [...first, ...(await pipeline(client, requests.slice(end)))];
 }
 
 async function exchange(clients: RespClient[], requests: Request[]): Promise<Exchange[]> {
-  const [ours, theirs] = await Promise.all(clients.map((client) => oneByOne(client, requests)));
+  const [ours, theirs] = await Promise.all(clients.map((client) => pipeline(client, requests)));
   const transaction = new Transaction();
   return requests.flatMap((request, i) => {
     const replies = { ours: ours[i], theirs: theirs[i], previous: undefined };

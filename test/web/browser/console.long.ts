@@ -36,10 +36,11 @@ describeUi('the console', (ui) => {
     await page.getByText('field increment', { exact: true }).waitFor();
     expect(await field.inputValue()).toBe(`hincrbyfloat "${MARKUP}" `);
     await field.press('Tab');
-    expect(await page.evaluate('document.activeElement.textContent')).toBe('Run');
+    const isInForm = () => page.evaluate("document.activeElement.closest('form') !== null");
+    expect(await isInForm()).toBe(false);
     await field.fill('SET mode e');
     await field.press('Tab');
-    await expect.poll(() => page.evaluate('document.activeElement.textContent')).toBe('Run');
+    await expect.poll(isInForm).toBe(false);
     expect(await field.inputValue()).toBe('SET mode e');
     await run('PING');
     expect(await page.locator('.hints').innerText()).toBe('');

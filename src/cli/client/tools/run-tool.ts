@@ -1,7 +1,8 @@
 /** Runs the client's tools that work on one connection, such as --scan and --pipe. */
 import type { ClientOptions, Mode } from '../client-options.js';
-import { openConnection } from '../connection.js';
+import { addressOf, openConnection } from '../connection.js';
 import type { Stdio } from '../stdio.js';
+import { announceSilence } from '../transfer/silence.js';
 import { findBigKeys } from './big-keys.js';
 import { findHotKeys } from './hot-keys.js';
 import { showKeyStatistics } from './key-stats.js';
@@ -36,7 +37,9 @@ export async function runTool(
   options: ClientOptions,
   stdio: Stdio,
 ): Promise<number> {
-  const context = { ...(await openConnection(options)), options, stdio };
+  const opening = openConnection(options);
+  if (TOOLS[name] === transfer) await announceSilence(addressOf(options), opening, stdio);
+  const context = { ...(await opening), options, stdio };
   try {
     return await TOOLS[name](context);
   } finally {

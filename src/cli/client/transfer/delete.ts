@@ -15,6 +15,9 @@ export async function runDelete(transfer: Transfer): Promise<number> {
   if (pattern === undefined || options.hasReplacedPattern)
     throw new UsageError("--delete needs exactly one pattern, such as --pattern 'cache:*'.");
   const sources = await servers.sources();
+  const replication = await optional(sources[0]!.command('INFO', 'replication'));
+  if (String(replication).includes('role:slave'))
+    say('Warning: this server is a replica. To delete keys for good, connect to its master.');
   const count = await showMatches(transfer, sources, pattern);
   if (count === 0) return 0;
   if (!options.isConfirmed) {

@@ -1,5 +1,6 @@
 /** Names a server that keeps the client waiting. The client continues to wait: a large DUMP can take long. */
 import { clearInterval, setInterval } from '../../../platform/timers.js';
+import type { Stdio } from '../stdio.js';
 
 const SILENT_SECONDS = 5;
 
@@ -32,4 +33,14 @@ export class SilenceWatch {
           `${address} has not answered for ${SILENT_SECONDS} s. Still waiting; Ctrl-C stops.`,
         );
   }
+}
+
+/** Waits for a single answer, such as the reply to the first login. */
+export async function announceSilence(
+  address: string,
+  answer: Promise<unknown>,
+  { stderr }: Stdio,
+): Promise<void> {
+  const silence = new SilenceWatch((line) => stderr.write(`${line}\n`));
+  await silence.watch(address, answer).finally(() => silence.close());
 }
