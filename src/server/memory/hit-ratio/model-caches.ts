@@ -14,6 +14,7 @@ const FACTORS = [0.25, 0.35, 0.5, 0.75, 1, 1.5, 2, 3, 4];
 export const ALL_CACHES = (1 << FACTORS.length) - 1;
 /** As `Database.expiry` returns it. */
 export const NO_TTL = -1;
+const RANDOM_MAX = 2 ** 30 - 1;
 
 /** What the caches take from the server. */
 export interface ModelSettings {
@@ -57,10 +58,11 @@ class ModelCache {
   /** The keys that it holds, and some that it has released. */
   private keys: SampledKey[] = [];
   private count = 0;
-  /** Park and Miller's generator. Drawing from the server's would change its seeded replies. */
+  /** A linear congruential generator. Drawing from the server's would change its seeded replies. */
   private random = 1;
-  /** The candidates for eviction, the oldest last. */
-  private readonly pool: { readonly key: SampledKey; readonly usedAt: number }[] = [];
+  /** The candidates for eviction, the oldest last, and their `usedAt` when they were sampled. */
+  private readonly pool: SampledKey[] = [];
+  private readonly poolTimes: number[] = [];
 
   constructor(
     readonly factor: number,
@@ -90,9 +92,10 @@ class ModelCache {
   evict(): void {
     while (this.usedBytes > this.limitBytes && this.count > 0) {
       for (let i = this.settings.samples(); i > 0; i--) this.offer(this.randomKey());
-      for (let best = this.pool.pop(); best !== undefined; best = this.pool.pop()) {
-        if (!this.holds(best.key) || best.key.usedAt !== best.usedAt) continue;
-        this.release(best.key);
+      while (this.pool.length > 0) {
+        const best = this.pool.pop()!;
+        if (this.poolTimes.pop() !== best.usedAt || !this.holds(best)) continue;
+        this.release(best);
         break;
       }
     }
@@ -100,19 +103,28 @@ class ModelCache {
 
   private randomKey(): SampledKey {
     for (;;) {
-      this.random = (this.random * 48_271) % 0x7fffffff;
-      const key = this.keys[this.random % this.keys.length]!;
+      this.random = (Math.imul(this.random, 1_664_525) + 1_013_904_223) & RANDOM_MAX;
+      const key = this.keys[Math.floor((this.random / (RANDOM_MAX + 1)) * this.keys.length)]!;
       if (this.holds(key)) return key;
     }
   }
 
   private offer(key: SampledKey): void {
-    const { pool } = this;
+    const { pool, poolTimes } = this;
     const { usedAt } = key;
-    if (pool.length === POOL_SIZE && usedAt >= pool[0]!.usedAt) return;
-    if (pool.some((other) => other.key === key && other.usedAt === usedAt)) return;
-    pool.splice(pool.findLastIndex((other) => other.usedAt >= usedAt) + 1, 0, { key, usedAt });
-    if (pool.length > POOL_SIZE) pool.shift();
+    const isFull = pool.length === POOL_SIZE;
+    if ((isFull && usedAt >= poolTimes[0]!) || pool.includes(key)) return;
+    if (isFull) {
+      pool.shift();
+      poolTimes.shift();
+    }
+    let at = pool.length;
+    for (; at > 0 && poolTimes[at - 1]! < usedAt; at--) {
+      pool[at] = pool[at - 1]!;
+      poolTimes[at] = poolTimes[at - 1]!;
+    }
+    pool[at] = key;
+    poolTimes[at] = usedAt;
   }
 
   private unlistReleased(): void {
