@@ -9,7 +9,7 @@ const NO_HINT: CommandHint = { hint: '', begun: '', completions: [] };
 
 /** @returns the element to show below `field`, and what to call after setting the field's value */
 export function consoleHints(field: HTMLInputElement) {
-  const element = el('div', { class: 'hints note', id: 'hints', tabindex: '-1' });
+  const element = el('div', { class: 'hints note', id: 'hints', tabIndex: -1 });
   let timer: number | undefined;
   const withHint = async (use: (reply: CommandHint) => void) => {
     const line = field.value;

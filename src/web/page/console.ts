@@ -54,7 +54,7 @@ export function showConsole(main: HTMLElement, { failed, mayWrite }: Viewer) {
       el('label', {}, 'Database', database),
       el('label', { class: 'wide' }, 'Command', field),
       // If Tab led here, the next space would run a half-typed command. Enter runs a command.
-      el('button', { tabindex: '-1' }, 'Run'),
+      el('button', { tabIndex: -1 }, 'Run'),
     ),
     hints.element,
     replies,
