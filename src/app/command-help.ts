@@ -60,7 +60,7 @@ export function complete(line: string): [string[], string] {
 function possibleTokens(found: Found): string[] {
   const { current, left, missing } = positionOf(found);
   const tokens = [...(current ? [current] : []), ...left].flatMap(tokensOf);
-  if (missing.length > 0) return tokens.filter((token) => token === missing[0]!.toUpperCase());
+  if (missing.length > 0) return tokens.includes(missing[0]!) ? tokens : [];
   const next = current?.multiple ? undefined : left[0];
   return next && !next.optional && tokensOf(next).length === 0 ? [] : tokens;
 }

@@ -90,6 +90,8 @@ test.each([
   ['SET "a b" v e', ['ex ', 'exat ']],
   ['ZADD z n', ['nx ']],
   ['HEXPIRE h 5 f', ['fields ']],
+  ['SCAN 0 COUNT c', []],
+  ['GEOSEARCH g FROMMEMBER m BYRADIUS 1 k', ['km ']],
   ['SORT l GET a g', ['get ']],
   ['FT.CREATE i SCHEMA f nu', ['numeric ']],
 ])('%s is completed to %j', (line, words) => expect(complete(line)[0]).toEqual(words));
