@@ -140,7 +140,7 @@ function isSelected(name) {
 /** @param {Options} options */
 export async function benchSpec(options) {
   const { checkout } = options;
-  if (checkout === undefined) throw new Error('spec needs --checkout. See CONTRIBUTING.md.');
+  if (checkout === undefined) throw new Error('spec needs --checkout. See docs/test-suite.md.');
   verifyCheckout(checkout, COMMIT, FOLDER);
   if (spawnSync(MEMTIER, ['--version']).error)
     throw new Error(`Cannot run ${MEMTIER}. Install it, or set MEMTIER_BENCHMARK.`);

@@ -167,7 +167,7 @@ export function redisRequirement(releases: readonly string[] = REDIS_7): Require
     isMet: releases.some((release) => found?.startsWith(`Redis ${release}.`)),
     needs:
       `Redis ${releases.join(' or ')} to compare with (found ${found ?? 'no redis-server'}): ` +
-      'set REDIS_SERVER to its redis-server, as CONTRIBUTING.md describes',
+      'set REDIS_SERVER to its redis-server, as docs/test-suite.md describes',
     hasOtherRedis: found !== undefined,
   };
 }

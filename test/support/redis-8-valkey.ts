@@ -29,7 +29,7 @@ function findSuccessor(variable: Successor): string | undefined {
 export function lacksSuccessors(variables: readonly Successor[] = SUCCESSORS): boolean {
   const requirements = variables.map((variable) => ({
     isMet: findSuccessor(variable) !== undefined,
-    needs: `${RELEASES[variable]} to compare with: set ${variable} to its server, as CONTRIBUTING.md describes`,
+    needs: `${RELEASES[variable]} to compare with: set ${variable} to its server, as docs/test-suite.md describes`,
   }));
   return lacks(...requirements);
 }
