@@ -10,11 +10,10 @@ export type Found = Pick<Finding, 'severity' | 'message' | 'cure' | 'figures'> &
 };
 
 export interface Check {
+  /** Also the heading of its section in docs/troubleshooting.md. */
   readonly id: string;
   /** `server` is a master or a replica. `cluster` is one node, whose view stands for all. */
   readonly on: Reading['role'] | 'server' | 'cluster' | 'any';
-  /** In the folder `docs`. */
-  readonly page: string;
   /** @param failures the nodes that could not be read @throws Unread */
   find(node: Reading, all: readonly Reading[], failures: readonly Failure[]): Iterable<Found>;
 }

@@ -23,7 +23,7 @@ export function fillEmptyMasters(node: Reading): string {
 }
 
 export function coverageCure(node: Reading): string {
-  return `Run ${manager(`fix ${target(node)}`)}, which assigns them. It does not bring back the keys of a master that has left the cluster.`;
+  return `Run ${manager(`fix ${target(node)}`)}, which assigns the slots. It does not bring back the keys of a master that has left the cluster.`;
 }
 
 /** @returns undefined where the cure of CLUSTER EXPLAIN is complete */
@@ -39,5 +39,5 @@ export function downCure(member: Member, view: Reading): string | undefined {
   const successor = replicasOf(member, view.members).find(isWorking);
   if (successor !== undefined)
     return `If its replica ${successor.name} does not take over, send that replica \`CLUSTER FAILOVER FORCE\`. Then run the doctor again.`;
-  return `${revive} If its data is lost for good, run ${forget}, and then the doctor again.`;
+  return `${revive} If its data is lost for good, run ${forget}, and then run the doctor again.`;
 }

@@ -65,8 +65,8 @@ class Report {
   private readonly skipped = new Map<string, Skipped>();
 
   /** What several Sentinels say alike is reported once. */
-  add({ id, page }: Pick<Check, 'id' | 'page'>, address: string, found: Found): void {
-    const finding = { id, node: address, ...found, page: `docs/${page}` };
+  add({ id }: Pick<Check, 'id'>, address: string, found: Found): void {
+    const finding = { id, node: address, ...found, page: `docs/troubleshooting.md#${id}` };
     this.findings.set(`${id} ${finding.node} ${finding.message}`, finding);
   }
 

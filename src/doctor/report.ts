@@ -16,7 +16,7 @@ export interface Finding {
   figures: Record<string, number | string>;
   /** Commands are in backticks. Where no other node is named, they are for `node`. */
   cure: string;
-  /** A page of the manual. */
+  /** The section of the manual that explains the check. */
   page: string;
 }
 

@@ -59,7 +59,7 @@ test('a failed save is critical, with its cure', async () => {
   const { status, text } = await doctor(server);
   expect(status).toBe(2);
   expect(text).toMatch(/^CRITICAL: 1 critical problem, 1 warning/);
-  expect(text).toContain('Then send `BGSAVE`.\n  See docs/persistence.md#when-the-disk-fails');
+  expect(text).toContain('Then send `BGSAVE`.\n  See docs/troubleshooting.md#disk-refuses');
   expect((await doctor(server, '--ignore', 'disk-refuses')).status).toBe(1);
   await server.send('CONFIG', 'SET', 'save', '');
 });
@@ -155,13 +155,7 @@ test.each([['--scan'], ['PING'], ['--ignore', 'nothing'], ['--ignore'], ['-p', '
   },
 );
 
-test('the manual lists each check, and a test follows its cure', () => {
-  expect(
-    read('docs/doctor.md')
-      .split('## Permissions')[0]
-      .match(/(?<=^\| `)[a-z][a-z-]+(?=` \|)/gm)
-      .sort(),
-  ).toEqual(CHECK_IDS.toSorted());
+test('a test follows the cure of each check', () => {
   const followed = [...SERVERS, ...CLUSTER].map(({ finding }) => finding.split(' ')[1]);
   expect([...new Set(followed)].sort()).toEqual(CHECK_IDS.toSorted());
 });

@@ -26,13 +26,10 @@ const SHOWN_NAMES = 8;
 /** The rules that some servers list and others imply. */
 const IMPLIED_RULE = /^((skip-)?sanitize-payload|resetchannels|alldbs)$/;
 
-export const CERTIFICATE = { id: 'certificate', page: 'operations.md#renewing-tls-certificates' };
-
 export const ACCESS: readonly Check[] = [
   {
     id: 'no-password',
     on: 'server',
-    page: 'security.md#setting-a-password-on-running-servers',
     *find(node) {
       const addresses = unprotectedAddresses(node);
       if (addresses.length > 0 && isDefaultUserOpen(node))
@@ -44,7 +41,6 @@ export const ACCESS: readonly Check[] = [
   {
     id: 'no-password',
     on: 'sentinel',
-    page: 'sentinel.md#authentication-and-tls',
     *find(node) {
       // A Sentinel has no CONFIG GET, so the only evidence is how it was reached.
       const host = parseAddress(node.address)?.host ?? 'localhost';
@@ -60,7 +56,6 @@ export const ACCESS: readonly Check[] = [
   {
     id: 'no-masterauth',
     on: 'server',
-    page: 'security.md#setting-a-password-on-running-servers',
     *find(node, all) {
       // Other servers show whether masterauth is set only by giving the password away.
       if (!node.isRespd || node.text('master_link_status') === 'down') return;
@@ -81,14 +76,14 @@ export const ACCESS: readonly Check[] = [
         'warning',
         [
           `This ${node.role} has no masterauth, but ${other.address} requires a login. ${effect}`,
-          `Send \`CONFIG SET masterauth PASSWORD\`, and set masteruser if the password is not that of the user default. ${KEEP_SETTING}`,
+          `Send \`CONFIG SET masterauth PASSWORD\`, and set masteruser if the password belongs to a user other than default. ${KEEP_SETTING}`,
         ],
         { other: other.address },
       );
     },
   },
   {
-    ...CERTIFICATE,
+    id: 'certificate',
     on: 'any',
     *find(node) {
       const { fromMs = 0, toMs = Number.POSITIVE_INFINITY } = node.certificate ?? {};
@@ -114,7 +109,6 @@ export const ACCESS: readonly Check[] = [
   {
     id: 'users-differ',
     on: 'server',
-    page: 'security.md#who-may-do-what',
     *find(node, all) {
       const history = node.text('master_replid');
       const peers = all.filter(
@@ -132,7 +126,7 @@ export const ACCESS: readonly Check[] = [
         return [name, kept.sort().join(' ')];
       });
       if (difference === undefined) return;
-      const message = `These users differ from those of ${difference.other}: ${difference.names}.`;
+      const message = `These users are different on ${difference.other}: ${difference.names}.`;
       const cure =
         'Users are not replicated. Decide which node has the right rules in `ACL LIST`, and send the other nodes `ACL SETUSER NAME reset RULES`. In a shell, quote each rule. Delete a user that is not needed with ACL DELUSER. Make the same change in the ACL file or the configuration file.';
       yield found(warningIf(failsOver(node, all)), [message, cure], difference);
@@ -141,14 +135,13 @@ export const ACCESS: readonly Check[] = [
   {
     id: 'functions-differ',
     on: 'master',
-    page: 'cluster.md#data-that-is-not-migrated',
     *find(node, all) {
       const difference = compare(node, all, 'FUNCTION LIST', (library) => {
         const { library_code: code = '', library_name: name = '' } = fieldsOf(library);
         return [name, code.trim()];
       });
       if (difference === undefined) return;
-      const message = `These function libraries differ from those of ${difference.other}: ${difference.names}.`;
+      const message = `These function libraries are different on ${difference.other}: ${difference.names}.`;
       const cure =
         'Decide which master has the right code in `FUNCTION LIST WITHCODE`, and send the other masters `FUNCTION LOAD REPLACE CODE`.';
       yield found('warning', [message, cure], difference);

@@ -25,9 +25,6 @@ import { itemsOf, type Reading } from '../reading.js';
 import type { Severity } from '../report.js';
 import { sameHost } from './replication.js';
 
-const TROUBLE = 'cluster.md#troubleshooting';
-const FAILOVER = 'cluster.md#failover';
-const RESHARDING = 'cluster.md#resharding';
 /** The largest master is uneven if it has this many times what the smallest has. */
 const UNEVEN_RATIO = 1.5;
 const UNEVEN_BYTES = 32 * MB;
@@ -46,7 +43,6 @@ export const CLUSTER: readonly Check[] = [
   {
     id: 'slots-uncovered',
     on: 'cluster',
-    page: TROUBLE,
     *find(node) {
       const { members } = node;
       const [problem] = coverageProblem(members) ?? [];
@@ -57,7 +53,6 @@ export const CLUSTER: readonly Check[] = [
   {
     id: 'cut-off',
     on: 'server',
-    page: TROUBLE,
     *find(node, all) {
       if (!node.isInCluster) return;
       const isolated = isIsolated(node, all);
@@ -71,14 +66,13 @@ export const CLUSTER: readonly Check[] = [
         ? `This node answers the doctor, but most others regard it as down: ${nodes}.`
         : `This node regards nodes as down that answer the doctor: ${nodes}.`;
       const cure =
-        'If a node has just been started, wait. Otherwise check that the network lets them connect to the bus ports of each other, which `CLUSTER NODES` shows after the @.';
+        "If a node has just been started, wait. Otherwise check that the network lets the nodes connect to each other's bus ports, which `CLUSTER NODES` shows after the @.";
       yield found('warning', [message, cure], { nodes });
     },
   },
   {
     id: 'node-down',
     on: 'cluster',
-    page: FAILOVER,
     *find(first, all) {
       const reported = new Set<string>();
       // The first node may have forgotten one that the others still have.
@@ -105,7 +99,6 @@ export const CLUSTER: readonly Check[] = [
   {
     id: 'cluster-down',
     on: 'cluster',
-    page: TROUBLE,
     *find(first, all) {
       first.reply('CLUSTER INFO');
       const down = all.filter(
@@ -122,7 +115,6 @@ export const CLUSTER: readonly Check[] = [
   {
     id: 'cluster-explain',
     on: 'server',
-    page: TROUBLE,
     *find(node) {
       for (const problem of itemsOf(node.reply('CLUSTER EXPLAIN PROBLEMS'))) {
         const [kind, description = '', cure = ''] = itemsOf(problem).map(String);
@@ -136,7 +128,6 @@ export const CLUSTER: readonly Check[] = [
   {
     id: 'slots-open',
     on: 'master',
-    page: RESHARDING,
     *find(node) {
       const { myself } = node;
       const cure = `If no resharding is running, run ${manager(`fix ${target(node)}`)}.`;
@@ -153,7 +144,6 @@ export const CLUSTER: readonly Check[] = [
   {
     id: 'no-replica',
     on: 'cluster',
-    page: FAILOVER,
     *find(node) {
       const { members } = node;
       const masters = members.filter(hasSlots);
@@ -184,7 +174,6 @@ export const CLUSTER: readonly Check[] = [
   {
     id: 'no-failover',
     on: 'cluster',
-    page: FAILOVER,
     *find(node) {
       const { members } = node;
       const masters = members.filter(hasSlots);
@@ -216,7 +205,6 @@ export const CLUSTER: readonly Check[] = [
   {
     id: 'same-host',
     on: 'cluster',
-    page: FAILOVER,
     *find({ members }) {
       const known = members.filter(
         ({ flags, host }) => host !== '' && !flags.includes('handshake'),
@@ -233,7 +221,6 @@ export const CLUSTER: readonly Check[] = [
   {
     id: 'no-slots',
     on: 'cluster',
-    page: RESHARDING,
     *find(node) {
       const { members } = node;
       const cure = `To give it slots, run ${fillEmptyMasters(node)}. To make it a replica instead, send it \`CLUSTER REPLICATE MASTER-ID\`.`;
@@ -250,7 +237,6 @@ export const CLUSTER: readonly Check[] = [
   {
     id: 'slots-uneven',
     on: 'cluster',
-    page: RESHARDING,
     *find(node) {
       const pair = uneven(
         node.members.filter(hasSlots).map(({ name, slots }) => [name, slots.length]),
@@ -273,7 +259,6 @@ export const CLUSTER: readonly Check[] = [
   {
     id: 'memory-uneven',
     on: 'cluster',
-    page: 'cluster.md#slot-statistics',
     *find(_first, all) {
       const masters = all.filter((node) => node.role === 'master' && node.myself?.slots.length);
       const pair = uneven(

@@ -9,7 +9,6 @@ export const DISK: readonly Check[] = [
   {
     id: 'disk-refuses',
     on: 'server',
-    page: 'persistence.md#when-the-disk-fails',
     *find(node) {
       // A server that refuses writes for its disk also refuses PING.
       const refusal = /MISCONF .*/.exec(String(node.replies.get('PING')))?.[0];
@@ -29,7 +28,6 @@ export const DISK: readonly Check[] = [
   {
     id: 'loading',
     on: 'server',
-    page: 'troubleshooting.md#starting',
     *find(node) {
       if (node.text('loading') !== '1') return;
       const percent = node.number('loading_loaded_perc') || 0;
@@ -40,7 +38,6 @@ export const DISK: readonly Check[] = [
   {
     id: 'save-failed',
     on: 'server',
-    page: 'persistence.md#when-the-disk-fails',
     *find(node) {
       if (!hasFailed(node, 'rdb_last_bgsave')) return;
       const figures = unsaved(node);
@@ -54,7 +51,6 @@ export const DISK: readonly Check[] = [
   {
     id: 'save-old',
     on: 'server',
-    page: 'backups.md',
     *find(node) {
       const figures = unsaved(node);
       const { ageSeconds, changes } = figures;
@@ -77,7 +73,6 @@ export const DISK: readonly Check[] = [
   {
     id: 'aof-suspect',
     on: 'server',
-    page: 'damaged-files.md#what-happens-at-startup',
     *find(node) {
       const files = node.number('aof_suspect_files');
       if (!(files > 0)) return;
@@ -90,7 +85,6 @@ export const DISK: readonly Check[] = [
   {
     id: 'aof-unhealthy',
     on: 'server',
-    page: 'persistence.md#the-aofs-health',
     *find(node) {
       const state =
         node.text('aof_health') ?? (hasFailed(node, 'aof_last_write') ? 'unwritable' : 'ok');

@@ -1,30 +1,26 @@
 /** The reasons for an unanswered INFO that affect all clients, and not only the doctor. */
 import { type Found, found } from '../check.js';
 import type { Failure } from '../reading.js';
-import { CERTIFICATE } from './access.js';
-import { TOO_MANY_CLIENTS } from './load.js';
 
 interface KnownFailure {
   readonly id: string;
-  readonly page: string;
   explain(failure: Failure): Found | undefined;
 }
 
 export const FAILURES: readonly KnownFailure[] = [
   {
     id: 'busy',
-    page: 'scripts.md#atomicity-and-slow-scripts',
     explain({ reason }) {
       if (!/\bBUSY /.test(reason)) return undefined;
       const kill = reason.includes('FUNCTION KILL') ? 'FUNCTION KILL' : 'SCRIPT KILL';
       return found('critical', [
         reason,
-        `Wait for the script, or send \`${kill}\`. If the script has written, that is refused. Then only SHUTDOWN NOSAVE ends it, which loses what is neither in an RDB file nor in the AOF.`,
+        `Wait for the script, or send \`${kill}\`. A script that has written cannot be killed. Only SHUTDOWN NOSAVE ends such a script, and loses all data that is not in an RDB file or the AOF.`,
       ]);
     },
   },
   {
-    ...TOO_MANY_CLIENTS,
+    id: 'connections',
     explain({ reason }) {
       if (!reason.includes('max number of clients')) return undefined;
       return found('critical', [
@@ -34,7 +30,7 @@ export const FAILURES: readonly KnownFailure[] = [
     },
   },
   {
-    ...CERTIFICATE,
+    id: 'certificate',
     explain({ state }) {
       if (state !== 'certificate-expired') return undefined;
       return found('critical', [
@@ -45,7 +41,6 @@ export const FAILURES: readonly KnownFailure[] = [
   },
   {
     id: 'unreachable',
-    page: 'troubleshooting.md#running',
     explain({ reason, role, state }) {
       if (state === 'frozen')
         return found(role === 'other' ? 'warning' : 'critical', [

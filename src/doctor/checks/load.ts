@@ -23,13 +23,10 @@ const BLOCKED_MS = 1000;
 /** Full syncs beyond the first of each replica. */
 const EXTRA_SYNCS = 3;
 
-export const TOO_MANY_CLIENTS = { id: 'connections', page: 'operations.md#many-clients' };
-
 export const LOAD: readonly Check[] = [
   {
     id: 'slow-commands',
     on: 'server',
-    page: 'performance.md#does-it-pause',
     *find(node) {
       const byName = new Map<string, number[]>();
       for (const [, time, usec, args] of itemsOf(node.reply('SLOWLOG GET 128')).map(itemsOf)) {
@@ -59,7 +56,7 @@ export const LOAD: readonly Check[] = [
     },
   },
   {
-    ...TOO_MANY_CLIENTS,
+    id: 'connections',
     on: 'any',
     *find(node) {
       const kinds = ['connected_clients', 'connected_slaves', 'cluster_connections'];
@@ -88,7 +85,6 @@ export const LOAD: readonly Check[] = [
   {
     id: 'clients-dropped',
     on: 'server',
-    page: 'memory.md#client-output-buffers',
     *find(node) {
       const clients = node.number('client_output_buffer_limit_disconnections');
       if (!(clients > 0)) return;
@@ -100,7 +96,6 @@ export const LOAD: readonly Check[] = [
   {
     id: 'full-syncs',
     on: 'master',
-    page: 'replication.md#full-and-partial-sync',
     *find(node) {
       const replicas = node.lines('replication', 'slave');
       const [syncs, refused] = [node.number('sync_full'), node.number('sync_partial_err')];
@@ -111,8 +106,8 @@ export const LOAD: readonly Check[] = [
       // A backup with `--rdb` counts as a full sync too, but announces no port.
       const isSyncing = replicas.some(({ port, state }) => state !== 'online' && port !== '0');
       if (!isOften(isSyncing ? syncs : refused, DAY_SECONDS)) return;
-      const message = `There have been ${syncs} full syncs in ${durationText(uptimeSeconds)}, ${refused} of them in place of a partial one. Replicas: ${replicas.length}.`;
-      const cure = `Replicas that were restarted or replaced need no cure. Otherwise send \`CONFIG SET repl-backlog-size SIZE\` and \`CONFIG SET client-output-buffer-limit "replica SIZE SIZE 60"\`, with sizes above the present ones and above what is written during a full sync. ${KEEP_SETTING} ${RESET_COUNT}`;
+      const message = `There have been ${syncs} full syncs in ${durationText(uptimeSeconds)}, ${refused} of them in place of a partial sync. Replicas: ${replicas.length}.`;
+      const cure = `Replicas that were restarted or replaced need no cure. Otherwise send \`CONFIG SET repl-backlog-size SIZE\` and \`CONFIG SET client-output-buffer-limit "replica SIZE SIZE 60"\`, with sizes above the present settings, and above the amount that clients write during a full sync. ${KEEP_SETTING} ${RESET_COUNT}`;
       yield found(warningIf(isOften(isSyncing ? syncs : refused, HOUR_SECONDS)), [message, cure], {
         syncs,
         refused,

@@ -16,7 +16,7 @@ const MUCH_BYTES = 100 * MB;
 const MACHINE_SHARE = 0.8;
 /** A replica of a full cache is about as large as its master, and can be slightly larger. */
 const REPLICA_SHARE = 1.1;
-const EVERYWHERE = `Send the same to the replicas. ${KEEP_SETTING}`;
+const EVERYWHERE = `Send the replicas the same CONFIG SET. ${KEEP_SETTING}`;
 const RAISE = '`CONFIG SET maxmemory SIZE`, with a size that fits the machine';
 const EVICT_ANY = '`CONFIG SET maxmemory-policy allkeys-lru`';
 const EVICT_NONE = '`CONFIG SET maxmemory-policy noeviction`';
@@ -29,7 +29,6 @@ export const MEMORY: readonly Check[] = [
   {
     id: 'memory-refuses',
     on: 'master',
-    page: 'memory.md#eviction',
     *find(node) {
       if (!isFull(node)) return;
       const message = `Writes are refused with OOM: ${usageText(node)}, and no key can be evicted under ${policyOf(node)}.`;
@@ -39,7 +38,6 @@ export const MEMORY: readonly Check[] = [
   {
     id: 'heap-refuses',
     on: 'master',
-    page: 'memory.md#raising-the-heap-limit',
     *find(node) {
       if (!node.isRespd || node.field('INFO limits', 'js_heap_full') !== '1') return;
       const limitBytes = node.number('js_heap_limit');
@@ -51,7 +49,6 @@ export const MEMORY: readonly Check[] = [
   {
     id: 'memory-near-limit',
     on: 'master',
-    page: 'memory.md#eviction',
     *find(node) {
       if (policyOf(node) !== 'noeviction' || !(shareOf(node) >= NEAR_SHARE) || isFull(node)) return;
       const message = `${usageText(node)}. Under noeviction, writes are refused at the limit.`;
@@ -61,12 +58,11 @@ export const MEMORY: readonly Check[] = [
   {
     id: 'no-ttls',
     on: 'master',
-    page: 'caching.md',
     *find(node) {
       const [keys, expires] = [total(node, 'keys'), total(node, 'expires')];
       if (!policyOf(node).startsWith('volatile') || shareOf(node) === 0 || expires >= keys / 100)
         return;
-      const message = `${policyOf(node)} evicts only keys with a TTL, and ${expires} of ${keys} have one. ${usageText(node)}.`;
+      const message = `${policyOf(node)} evicts only keys with a TTL, and ${expires} of ${keys} keys have a TTL. ${usageText(node)}.`;
       const cure =
         `If this is a store or a queue, send ${EVICT_NONE}, and raise maxmemory before it is reached. ` +
         `If every key may be lost, as in a cache, send ${EVICT_ANY} instead. ${EVERYWHERE} ` +
@@ -79,7 +75,6 @@ export const MEMORY: readonly Check[] = [
   {
     id: 'keys-evicted',
     on: 'master',
-    page: 'memory.md#eviction',
     *find(node) {
       const keys = node.number('evicted_keys');
       if (!(keys > 0) || node.text('aof_enabled') !== '1') return;
@@ -91,20 +86,18 @@ export const MEMORY: readonly Check[] = [
   {
     id: 'replica-too-small',
     on: 'replica',
-    page: 'memory.md#eviction',
     *find(node) {
       const evicts = policyOf(node) !== 'noeviction';
       if (!(shareOf(node) > (evicts ? REPLICA_SHARE : 1))) return;
       const effect = evicts ? 'evict keys at once' : 'refuse writes';
       const message = `${usageText(node)}. After a failover, this replica would ${effect}.`;
-      const cure = `Send ${RAISE}, and is at least that of the master. ${KEEP_SETTING}`;
+      const cure = `Send \`CONFIG SET maxmemory SIZE\`, with a size that fits the machine and is at least the master's maxmemory. ${KEEP_SETTING}`;
       yield found('warning', [message, cure], usage(node));
     },
   },
   {
     id: 'maxmemory-too-high',
     on: 'server',
-    page: 'memory.md#sizing-a-container',
     *find(node) {
       const maxmemory = node.number('maxmemory');
       const totalBytes = node.number('total_system_memory') || Number.POSITIVE_INFINITY;
@@ -127,7 +120,6 @@ export const MEMORY: readonly Check[] = [
   {
     id: 'fragmentation',
     on: 'server',
-    page: 'memory.md#sizing-a-container',
     *find(node) {
       const activeBytes = node.number('allocator_active');
       const allocatedBytes = node.number('allocator_allocated');
@@ -146,7 +138,6 @@ export const MEMORY: readonly Check[] = [
   {
     id: 'client-buffers',
     on: 'server',
-    page: 'memory.md#client-output-buffers',
     *find(node) {
       const [bytes, clients] = [
         node.number('mem_clients_normal'),

@@ -21,13 +21,11 @@ import type { Failure, Reading } from '../reading.js';
 const LAG_SECONDS = 10;
 /** The default soft limit of a replica's output buffer. */
 const LAG_BYTES = 64 * MB;
-const RESTARTS = 'replication.md#a-master-that-restarts-without-its-data';
 
 export const REPLICATION: readonly Check[] = [
   {
     id: 'replicas-refuse',
     on: 'master',
-    page: 'replication.md#data-safety',
     *find(node) {
       const refused = 'Writes are refused with NOREPLICAS';
       if (node.text('master_yielding') === '1')
@@ -46,7 +44,6 @@ export const REPLICATION: readonly Check[] = [
   {
     id: 'writes-paused',
     on: 'master',
-    page: 'operations.md#rolling-upgrade',
     *find(node) {
       const state = node.text('master_failover_state') ?? 'no-failover';
       if (state !== 'no-failover')
@@ -68,7 +65,6 @@ export const REPLICATION: readonly Check[] = [
   {
     id: 'replica-down',
     on: 'replica',
-    page: 'replication.md#full-and-partial-sync',
     *find(node, all, failures) {
       if (node.text('master_link_status') !== 'down' || node.text('replica_keeps_data')) return;
       const master = addressText(node.text('master_host'), node.text('master_port'));
@@ -95,7 +91,6 @@ export const REPLICATION: readonly Check[] = [
   {
     id: 'master-lost-data',
     on: 'replica',
-    page: RESTARTS,
     *find(node) {
       if (node.text('replica_keeps_data') !== '1') return;
       const keep = node.isInCluster
@@ -110,7 +105,6 @@ export const REPLICATION: readonly Check[] = [
   {
     id: 'replica-lags',
     on: 'master',
-    page: 'replication.md#monitoring-replication-lag',
     *find(node) {
       // A replica acknowledges once a second, so a busy master is always ahead by that much.
       const usualBytes = 2 * 1024 * (node.number('instantaneous_output_repl_kbps') || 0);
@@ -132,10 +126,9 @@ export const REPLICATION: readonly Check[] = [
   {
     id: 'replica-diverged',
     on: 'replica',
-    page: 'replication.md#diverged-replicas',
     *find(node) {
       const differs = "so its data may differ from the master's.";
-      const remove = 'Remove the cause, which its log names';
+      const remove = "Remove the cause, which the replica's log names";
       const errors = node.number('unexpected_error_replies');
       if (node.text('replica_diverged') === '1') {
         const command = node.text('replica_diverged_command') ?? '';
@@ -143,7 +136,7 @@ export const REPLICATION: readonly Check[] = [
           'warning',
           [
             `This replica could not apply ${command}, ${differs}`,
-            `${remove}. It then resynchronizes by itself.`,
+            `${remove}. The replica then resynchronizes by itself.`,
           ],
           { command },
         );
@@ -162,7 +155,6 @@ export const REPLICATION: readonly Check[] = [
   {
     id: 'no-persistence',
     on: 'master',
-    page: RESTARTS,
     *find(node, all) {
       const replicas = node.number('connected_slaves');
       if (!(replicas > 0) || node.text('aof_enabled') === '1' || node.config('save') !== '') return;
@@ -170,7 +162,7 @@ export const REPLICATION: readonly Check[] = [
         node.number('maxmemory') > 0 && node.text('maxmemory_policy') !== 'noeviction';
       const isForDevelopment = node.config('bind')?.split(' ').every(isLocal) === true;
       const message =
-        'This master has replicas, but neither save points nor an AOF. If it restarts, it is empty, and they may copy that.';
+        'This master has replicas, but neither save points nor an AOF. If it restarts, it is empty, and its replicas may then delete their data too.';
       const withoutDisk = node.isRespd
         ? ' If the data must stay off the disk, send every node `CONFIG SET replica-refuse-empty-master restarted` instead.'
         : '';
@@ -182,7 +174,6 @@ export const REPLICATION: readonly Check[] = [
   {
     id: 'same-host',
     on: 'master',
-    page: 'replication.md#data-safety',
     *find(node, all) {
       if (node.isInCluster || all.some(({ role }) => role === 'sentinel')) return;
       const host = parseAddress(node.address)?.host ?? 'localhost';

@@ -12,13 +12,10 @@ import {
 } from '../sentinel-views.js';
 import { sameHost } from './replication.js';
 
-const SETUP = 'sentinel.md#setup';
-
 export const SENTINEL: readonly Check[] = [
   {
     id: 'cut-off',
     on: 'sentinel',
-    page: 'sentinel.md#authentication-and-tls',
     *find({ groups, isRespd }, all) {
       for (const group of groups) {
         const { master, name, sentinels } = group;
@@ -34,8 +31,8 @@ export const SENTINEL: readonly Check[] = [
         ].filter(Boolean);
         const cure =
           logins.length > 0
-            ? `They refuse its login. Send this Sentinel ${logins.join(', and ')}.`
-            : "Check this Sentinel's log, and its network path to those nodes. They need no restart.";
+            ? `Those nodes refuse this Sentinel's login. Send this Sentinel ${logins.join(', and ')}.`
+            : "Check this Sentinel's log, and its network path to those nodes. Do not restart the nodes.";
         const views = viewsOf(name, all);
         const isSeenByNone = views.length > 1 && views.every((view) => isSdown(view.master));
         const isCritical = missed.includes(master) && isSeenByNone;
@@ -55,7 +52,6 @@ export const SENTINEL: readonly Check[] = [
   {
     id: 'node-down',
     on: 'sentinel',
-    page: 'sentinel.md#removing-dead-replicas-and-sentinels',
     *find(node, all) {
       for (const { master, name, replicas, sentinels } of trustedGroups(node, all)) {
         // A Sentinel finds the replicas again only through their master.
@@ -86,7 +82,6 @@ export const SENTINEL: readonly Check[] = [
   {
     id: 'few-sentinels',
     on: 'sentinel',
-    page: SETUP,
     *find(node, all) {
       if (node.groups.length === 0 && node === all[0])
         yield found('notice', [
@@ -116,7 +111,6 @@ export const SENTINEL: readonly Check[] = [
   {
     id: 'no-replica',
     on: 'sentinel',
-    page: SETUP,
     *find(node, all) {
       for (const group of trustedGroups(node, all)) {
         const { master, name, replicas } = group;
@@ -132,7 +126,6 @@ export const SENTINEL: readonly Check[] = [
   {
     id: 'same-host',
     on: 'sentinel',
-    page: SETUP,
     *find(node, all) {
       const hostOf = ({ ip = '' }: Fields) => ip;
       for (const group of trustedGroups(node, all))

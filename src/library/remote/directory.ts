@@ -75,7 +75,7 @@ export async function joinDirectory(
   );
   if (Object.keys(given).length > 0 && file.fingerprint !== fingerprint)
     warn(
-      `The server of ${dir} is already running with other options. End all of its users to apply these.`,
+      `The server of ${dir} is already running with other options. To apply the new options, end all commands and programs that use it.`,
     );
   for (const warning of file.warnings ?? []) warn(warning);
   if (
