@@ -1,8 +1,15 @@
 /**
  * The checksum file `<name>.sums` beside a file of the AOF: a stored digest (file-digest.ts).
- * docs/damaged-files.md has the layout.
+ * Numbers are little-endian, and the CRC-32 is zlib's. A file of an unknown version counts as damaged.
  *
- *     header: version, block size, size, fsynced size, CRC | mark of block 0 | mark of block 1 | …
+ *     offset     bytes  content
+ *     0          8      "AOFSUMS1", where 1 is the version
+ *     8          4      the block size: 4,096, or a multiple for a large base file
+ *     12         4      the CRC-32 of all covered bytes
+ *     16         6      how many bytes of the file are covered
+ *     22         6      how many of them are known to be fsynced
+ *     28         4      the CRC-32 of the 28 bytes above
+ *     32 + 8 i   4 + 4  the mark of block i: the CRC-32 of the first i + 1 blocks, and its complement
  *
  * As the AOF grows, marks are appended and the header is overwritten. Nothing waits for an fsync of this
  * file, so any earlier header and any subset of the marks must be usable. Each has a check of its own.
