@@ -42,6 +42,10 @@ const HEAD = `# Example configuration for respd. Every directive is set to its d
 # them, which raises the version that the server reports from 7.2.6:
 #
 # redis-version 8.8.0
+#
+# Another makes a server for tests refuse what your production server lacks (docs/emulate.md):
+#
+# emulate redis 7.2
 
 # ------------------------------------------------------------------------ Including other files
 
