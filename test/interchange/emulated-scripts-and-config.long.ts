@@ -9,7 +9,7 @@ import { lacks } from '../support/requirements.js';
 import { ask, plain } from '../support/resp-client.js';
 
 const SCRIPTS = readFileSync(new URL('emulated-scripts.txt', import.meta.url), 'utf8');
-/** docs/emulate.md lists these. */
+/** docs/emulation-design.md lists these. */
 const OTHER_IN_REDIS_6 =
   /pcall\('NOSUCH|^error\(\{|missing|created|^return \($|type\((print|os|dofile|server)|\(_G\)|\{(double|big_number|verbatim_string) =/;
 const OTHER_DIRECTIVES = {

@@ -1,4 +1,4 @@
-/** The differences that remain with `emulate`. docs/emulate.md gives the reasons. */
+/** The differences that remain with `emulate`. docs/emulation-design.md gives the reasons. */
 import { type Exchange, isError } from '../../differential/exchange.js';
 import { type Peer, showsKnownBug } from '../../differential/known-bugs.js';
 import { showReply } from '../../support/resp-client.js';
