@@ -77,7 +77,7 @@ export const memoryDirectives = {
   'hit-ratio-estimation': yesNo('no', {
     about:
       'Estimates the hit ratio under LRU at a quarter to four times maxmemory, from a sample of ' +
-      'keys that takes up to 2.5 MB. INFO stats, MEMORY DOCTOR, the metrics and the web UI show it.',
+      'keys that takes up to 3.3 MB. INFO stats, MEMORY DOCTOR, the metrics and the web UI show it.',
   }),
   'replica-ignore-maxmemory': yesNo('yes', {
     alias: 'slave-ignore-maxmemory',
