@@ -38,6 +38,8 @@ export const CLUSTER: readonly Case[] = [
     deployment,
     async cause({ master, nodes }) {
       await Promise.all([nodes[1], nodes[2]].map(stop));
+      // The first failure alone can take the cluster down.
+      await master.until('CLUSTER NODES', /master,fail.*master,fail/s);
       await master.until('CLUSTER INFO', 'cluster_state:fail');
     },
     async follow(cure, { nodes }) {
