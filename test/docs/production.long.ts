@@ -54,7 +54,7 @@ test.each([
     for (const round of ['first', 'second']) {
       one.send('MSET a wrong b wrong');
       await expect.poll(() => two.send('GET a')).toBe('wrong');
-      expect(one.follow('check the backup')).toContain('RDB looks OK');
+      expect(one.follow('check the backup')).toMatch(/Checksum OK.*RDB looks OK/s);
       two.follow('stop the replica');
       one.follow('check the backup', 'restore');
       two.follow('start the replica');

@@ -1,7 +1,7 @@
 /** Writes and reads whole RDB files synchronously, for tests. */
 import type { Keyspace } from '../../src/keyspace/keyspace.js';
 import { moduleLoaders } from '../../src/modules/loaders.js';
-import { Crc64 } from '../../src/persistence/crc64.js';
+import { CRC64_BYTES, Crc64 } from '../../src/persistence/crc64.js';
 import { ChunkWriter } from '../../src/persistence/rdb/chunk-writer.js';
 import { type EncoderSettings, EntryEncoder } from '../../src/persistence/rdb/entry-encoder.js';
 import { FileWriter } from '../../src/persistence/rdb/file-writer.js';
@@ -46,8 +46,9 @@ export function writeRdb(keyspace: Keyspace, options: WriteOptions = {}): Buffer
   const bodyCrc = new Crc64();
   bodyCrc.update(body, 0, body.length);
   crc.append(bodyCrc, body.length);
-  file.checksum(crc);
-  return Buffer.concat([header, body, out.take()]);
+  const checksum = Buffer.alloc(CRC64_BYTES);
+  crc.write(checksum, 0);
+  return Buffer.concat([header, body, checksum]);
 }
 
 /** Loads an RDB file into a keyspace, in chunks of `chunkBytes`. */

@@ -11,8 +11,6 @@
  * header is therefore written last, and `Crc64.append` combines the two checksums. For a replica's
  * socket the version is determined in advance (snapshot/streamed-rdb.ts).
  */
-import type { Crc64 } from '../crc64.js';
-import { CRC64_BYTES } from '../crc64.js';
 import type { ChunkWriter } from './chunk-writer.js';
 import { RdbOpcode, rdbHeaderText } from './format.js';
 import { MODULE_EXTRA_AUX, type ModuleData } from './module-data.js';
@@ -57,12 +55,5 @@ export class FileWriter {
 
   end(): void {
     this.out.byte(RdbOpcode.Eof);
-  }
-
-  /** Writes the last 8 bytes. Zeros mean "no checksum". */
-  checksum(crc: Crc64 | undefined): void {
-    const bytes = new Uint8Array(CRC64_BYTES);
-    crc?.write(bytes, 0);
-    this.out.bytes(bytes, 0, CRC64_BYTES);
   }
 }

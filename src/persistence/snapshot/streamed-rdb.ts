@@ -2,9 +2,7 @@
  * The RDB snapshot format for output that cannot seek, such as a replica's socket. The header must
  * be written first, so the version is determined before the walk. It is the oldest that holds all
  * data, because a reader rejects a version newer than its own.
- *
- * The checksum is written as zeros, which all readers take as "no checksum". The connection has its
- * own checksums.
+ * As for a file, the sink appends the checksum.
  */
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { ChunkWriter } from '../rdb/chunk-writer.js';
@@ -15,7 +13,6 @@ import { RdbFormat, type RdbFormatSettings } from './rdb-format.js';
 
 export class StreamedRdb extends RdbFormat {
   override readonly headerBytes = 0;
-  override readonly hasChecksum = false;
   /** The version in the header. */
   readonly version: number;
 
@@ -34,11 +31,6 @@ export class StreamedRdb extends RdbFormat {
   override begin(out: ChunkWriter): void {
     new FileWriter(out).header(this.version);
     super.begin(out);
-  }
-
-  override end(out: ChunkWriter): void {
-    super.end(out);
-    new FileWriter(out).checksum(undefined);
   }
 
   override header(): Uint8Array {

@@ -2,6 +2,7 @@
  * Diskless full sync: the snapshot is streamed to all waiting replicas while it is produced. Redis:
  * `rdbSaveToSlavesSockets`.
  */
+import { Crc64 } from '../../persistence/crc64.js';
 import { ChunkWriter } from '../../persistence/rdb/chunk-writer.js';
 import type { Clock } from '../../server/api/clock.js';
 import type { Config } from '../../server/api/config.js';
@@ -101,8 +102,9 @@ export class FullSyncSockets {
   }
 
   private makeSending(replicas: readonly Replica[]): Sending {
-    const { clock, counters, onSent, randomHex } = this.parts;
-    const transfer = new SocketTransfer(replicas, randomHex(MARK_BYTES), {
+    const { clock, config, counters, onSent, randomHex } = this.parts;
+    const crc = config.values.rdbchecksum ? new Crc64() : undefined;
+    const transfer = new SocketTransfer(replicas, randomHex(MARK_BYTES), crc, {
       now: () => clock.monotonicNow(),
       onDrain: () => sending.copy?.resume(),
       onWhole: () => this.made(sending),

@@ -12,6 +12,7 @@
  * Each transfer has its own callbacks, because the next one may start while the last bytes of this
  * one still wait for a slow replica.
  */
+import { CRC64_BYTES, type Crc64 } from '../../persistence/crc64.js';
 import type { ChunkWriter } from '../../persistence/rdb/chunk-writer.js';
 import type { SnapshotSink } from '../../persistence/snapshot/sink.js';
 import { Backlog, type BacklogReader } from '../stream/backlog.js';
@@ -45,10 +46,15 @@ export class SocketTransfer implements SnapshotSink {
   /** Whether the whole snapshot has been written to the pipe. */
   private isWhole = false;
 
-  /** @param mark the EOF marker: 40 hex digits that do not occur in the snapshot */
+  /**
+   * @param mark the EOF marker: 40 hex digits that do not occur in the snapshot
+   * @param crc for the RDB checksum, which receivers need because they keep the snapshot as a file.
+   * Without it the checksum is zero, which means "none".
+   */
   constructor(
     replicas: Iterable<Replica>,
     private readonly mark: string,
+    private readonly crc: Crc64 | undefined,
     private readonly events: SocketTransferEvents,
   ) {
     for (const replica of replicas) {
@@ -88,12 +94,16 @@ export class SocketTransfer implements SnapshotSink {
   }
 
   write(out: ChunkWriter): void {
+    this.crc?.update(out.buf, 0, out.length);
     this.pipe.append(out.buf, 0, out.length);
     out.clear();
     this.send();
   }
 
   end(): void {
+    const checksum = Buffer.alloc(CRC64_BYTES);
+    this.crc?.write(checksum, 0);
+    this.pipe.append(checksum, 0, CRC64_BYTES);
     this.append(this.mark);
     this.isWhole = true;
     this.events.onWhole();

@@ -20,7 +20,10 @@ function streamed(rig: HandlerRig, settings: Partial<RdbFormatSettings> = {}) {
   const sink = {
     isFull: false,
     write: (out: ChunkWriter) => void chunks.push(out.take()),
-    end: (header: Uint8Array) => expect(header).toHaveLength(0),
+    end(header: Uint8Array) {
+      expect(header).toHaveLength(0);
+      chunks.push(Buffer.alloc(8)); // no checksum
+    },
   };
   const format = new StreamedRdb(keyspace, { auxFields: [], functions: [], ...settings });
   const options = { keyspace, format, sink, compression: false, micros: () => 0 };

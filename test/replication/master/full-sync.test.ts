@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
 import { datasetDigest } from '../../../src/commands/server/debug/digest-commands.js';
+import { Crc64 } from '../../../src/persistence/crc64.js';
 import { HandlerRig } from '../../support/handler-rig.js';
 import { Opened } from '../../support/opened.js';
 import { readRdb } from '../../support/rdb-file.js';
@@ -201,6 +202,23 @@ describe('a replica with capa eof (diskless sync)', () => {
     const snapshot = () => MARKED.exec(replica.text.trimStart())?.[4];
     await until(() => snapshot() !== undefined, { step: () => rig.advance(100) });
     expect(digestOf(snapshot()!)).toBe(digestHere());
+  });
+
+  test.each([
+    ['yes', []],
+    ['yes', ['REPLCONF rdb-only 1']],
+    ['yes', ['REPLCONF rdb-only 1 rdb-filter-only functions']],
+    ['no', []],
+  ])('gets the checksum that rdbchecksum %s asks for, after %j', async (rdbchecksum, requests) => {
+    const client = setUp({ rdbchecksum, rdbcompression: 'no' });
+    await rig.ask(client, 'DEBUG POPULATE 3000 key 100');
+    await rig.ask(client, 'SETRANGE large 200000 x');
+    const replica = await follow(CAPABLE, ...requests);
+    await until(() => MARKED.test(replica.text));
+    const file = Buffer.from(MARKED.exec(replica.text)![4]!, 'latin1');
+    const crc = new Crc64();
+    if (rdbchecksum === 'yes') crc.update(file, 0, file.length - 8);
+    expect(crc.equals(file, file.length - 8)).toBe(true);
   });
 
   test('gets only functions, or nothing, with rdb-filter-only', async () => {
