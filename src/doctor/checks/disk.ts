@@ -92,7 +92,7 @@ export const DISK: readonly Check[] = [
         const message =
           "The AOF's files have been moved or replaced: a restart would not load the latest writes.";
         const cure =
-          'To keep the data that is in memory, move the files back, or send `BGREWRITEAOF`, which overwrites any files that are there now. To load those files instead, and lose what is in memory, restart the server.';
+          'To keep the data that is in memory, move the files back, or send `BGREWRITEAOF`, which overwrites any files that are there now. To load those files instead, and lose what is in memory, send `SHUTDOWN NOSAVE`, and start the server again. An ordinary shutdown would overwrite the RDB file.';
         yield found('warning', [message, cure], { state });
       } else if (state !== 'ok')
         yield found('warning', [`The AOF is ${state}.`, REPAIR], { state });

@@ -99,6 +99,26 @@ export const DISK: readonly Case[] = [
     },
   },
   {
+    finding: 'warning aof-unhealthy',
+    about: 'an RDB file that was restored under the running server',
+    only: 'respd',
+    lines: ['save 3600 1'],
+    async cause({ master, worker }) {
+      worker.isPaused = true;
+      expect(await worker.lostJobs()).toEqual([]); // Its last write has been answered.
+      for (const request of ['SET version backup', 'SAVE', 'SET version later'])
+        await master.text(request);
+      renameSync(join(master.dir, 'appendonlydir'), join(master.dir, 'moved'));
+    },
+    async follow(cure, { master, worker }) {
+      await master.text(cure.command('SHUTDOWN')).catch(() => {});
+      await master.process.ended;
+      await master.run();
+      expect(await master.text('GET version')).toContain('backup');
+      worker.isPaused = false;
+    },
+  },
+  {
     finding: 'critical busy',
     about: 'a script that does not end',
     lines: ['busy-reply-threshold 10'],

@@ -137,7 +137,8 @@ export class AofSupervisor {
       log.warning(
         `AOF health is '${this.state}': ${finding.reason}. Writes are not refused, but a ` +
           'restart loads the files as they are now. The next rewrite replaces those with the ' +
-          'data in memory: run BGREWRITEAOF if you want that.',
+          'data in memory: run BGREWRITEAOF if you want that. To load the files instead, run ' +
+          'SHUTDOWN NOSAVE, because an ordinary shutdown can overwrite the RDB file.',
       );
     }
     if (finding?.kind === 'unlisted') this.storeManifest();
