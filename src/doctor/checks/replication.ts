@@ -17,6 +17,10 @@ import {
 } from '../check.js';
 import type { Failure, Reading } from '../reading.js';
 
+/** What must follow REPLICAOF NO ONE. A server whose file has its old role returns to it at a restart. */
+const FOLLOW_NEW_MASTER =
+  'Send the other replicas, and the old master when it runs, `REPLICAOF HOST PORT` with the address of the promoted replica. Finally send `CONFIG REWRITE` to every server that has a configuration file, so that it keeps its new role.';
+
 /** The default of `min-replicas-max-lag`. */
 const LAG_SECONDS = 10;
 /** The default soft limit of a replica's output buffer. */
@@ -95,7 +99,7 @@ export const REPLICATION: readonly Check[] = [
       if (node.text('replica_keeps_data') !== '1') return;
       const keep = node.isInCluster
         ? "To keep this replica's data instead, send it `CLUSTER FAILOVER FORCE`."
-        : "To keep this replica's data instead, first remove the master from any Sentinels, as the manual describes. Then send this replica `REPLICAOF NO ONE`, and the old master `REPLICAOF HOST PORT` with this replica's address.";
+        : `To keep this replica's data instead, first remove the master from any Sentinels, as the manual describes. Then send one such replica \`REPLICAOF NO ONE\`. ${FOLLOW_NEW_MASTER}`;
       yield found('critical', [
         'This replica does not sync, because its master has restarted with less data.',
         `If you have restored the master on purpose, send this replica \`CONFIG SET replica-refuse-empty-master no\`, which discards its data. ${keep}`,
@@ -199,7 +203,7 @@ function linkCure(
   if (!isUp && failsOver(replica, all))
     return `If the master is down, wait for the failover, and do not promote a replica by hand. If no failover happens, run the doctor again. ${ONLY_WITH_DATA}`;
   if (state === 'absent')
-    return `The doctor cannot connect to the master either. If Sentinels monitor it, run the doctor on a Sentinel instead. Otherwise start the master again, or promote a replica with \`REPLICAOF NO ONE\` if the master is lost. ${ONLY_WITH_DATA}`;
+    return `The doctor cannot connect to the master either. If Sentinels monitor it, run the doctor on a Sentinel instead. Otherwise start the master again. ${ONLY_WITH_DATA} If the master is lost, promote a replica with \`REPLICAOF NO ONE\`. ${FOLLOW_NEW_MASTER}`;
   return `${isUp ? 'The master answers the doctor. ' : ''}This replica's log has the cause. If the login is refused, send \`CONFIG SET masterauth PASSWORD\`. ${KEEP_SETTING} Otherwise check ${isUp ? '' : 'the master and '}the network.`;
 }
 

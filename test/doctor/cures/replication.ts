@@ -3,7 +3,7 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { signal, stop } from '../../scenarios/servers.js';
 import { PUBLIC } from './access.js';
-import type { Case } from './cure.js';
+import type { Case, Cure } from './cure.js';
 import { type Scene, withSentinels } from './scene.js';
 
 const PASSWORDS = ['requirepass pw', 'masterauth pw'];
@@ -13,6 +13,19 @@ async function restart(node, edit = (file: string) => file): Promise<void> {
   await stop(node);
   writeFileSync(node.file, edit(readFileSync(node.file, 'utf8')));
   await node.run();
+}
+
+/** Also restarts the old master, which must stay a replica. Resumes the paused worker. */
+async function promoteReplica(cure: Cure, scene: Scene): Promise<void> {
+  const { master, replica } = scene;
+  await cure.send('REPLICAOF NO ONE');
+  await cure.send('REPLICAOF HOST', { HOST: '127.0.0.1', PORT: replica.port }, [master]);
+  await cure.send('CONFIG REWRITE', {}, [master, replica]);
+  [scene.master, scene.replica] = [replica, master];
+  await scene.expectLinked();
+  expect(readFileSync(replica.file, 'utf8')).not.toMatch(/^replicaof/m);
+  await restart(master);
+  scene.worker.isPaused = false;
 }
 
 async function sendToSentinels({ sentinels }: Scene, request: string): Promise<void> {
@@ -82,6 +95,21 @@ export const REPLICATION: readonly Case[] = [
     },
   },
   {
+    finding: 'critical replica-down',
+    about: 'the replica is promoted, and the old master returns',
+    lines: ['replica-serve-stale-data no'],
+    async cause(scene) {
+      scene.target = scene.replica;
+      scene.worker.isPaused = true;
+      await scene.expectLinked();
+      await stop(scene.master);
+    },
+    async follow(cure, scene) {
+      await scene.master.run();
+      await promoteReplica(cure, scene);
+    },
+  },
+  {
     finding: 'warning replica-lags',
     about: 'a replica without CPU time',
     async cause(scene) {
@@ -118,7 +146,7 @@ export const REPLICATION: readonly Case[] = [
   },
   {
     finding: 'critical master-lost-data',
-    about: "the replica's data is kept",
+    about: "the replica's data is kept, and the roles outlast a restart",
     only: 'respd',
     lines: ['appendonly no', 'replica-refuse-empty-master restarted'],
     async cause(scene) {
@@ -130,11 +158,7 @@ export const REPLICATION: readonly Case[] = [
       await scene.master.run();
     },
     async follow(cure, scene) {
-      const { master, replica } = scene;
-      await cure.send('REPLICAOF NO ONE');
-      await cure.send('REPLICAOF HOST', { HOST: '127.0.0.1', PORT: replica.port }, [master]);
-      [scene.master, scene.replica] = [replica, master];
-      scene.worker.isPaused = false;
+      await promoteReplica(cure, scene);
     },
   },
   {
