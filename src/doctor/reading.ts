@@ -74,6 +74,7 @@ export class Reading {
     return this.text('role') === 'slave' ? 'replica' : 'master';
   }
 
+  /** False for a Sentinel, whose INFO is the same as Redis's. */
   get isRespd(): boolean {
     return this.text('js_heap_limit') !== undefined;
   }

@@ -16,7 +16,7 @@ export const SENTINEL: readonly Check[] = [
   {
     id: 'cut-off',
     on: 'sentinel',
-    *find({ groups, isRespd }, all) {
+    *find({ groups }, all) {
       for (const group of groups) {
         const { master, name, sentinels } = group;
         const missed = nodesOf(group).filter(
@@ -36,8 +36,7 @@ export const SENTINEL: readonly Check[] = [
         const views = viewsOf(name, all);
         const isSeenByNone = views.length > 1 && views.every((view) => isSdown(view.master));
         const isCritical = missed.includes(master) && isSeenByNone;
-        const effect =
-          isCritical && !isRespd ? ' It may then complete a failover that it has begun.' : '';
+        const effect = isCritical ? ' It may then complete a failover that it has begun.' : '';
         yield found(
           isCritical ? 'critical' : 'warning',
           [
@@ -57,7 +56,7 @@ export const SENTINEL: readonly Check[] = [
         // A Sentinel finds the replicas again only through their master.
         const forget = isSdown(master)
           ? 'Start it again. Do not send SENTINEL RESET while the master is down.'
-          : `Start it again. If it is gone for good, send \`SENTINEL RESET ${name}\` to each Sentinel, 30 seconds apart.`;
+          : `Start it again. If it is gone for good, first cure any replica that has no link to its master, because the Sentinels would forget that replica too. Then send \`SENTINEL RESET ${name}\` to each Sentinel, 30 seconds apart.`;
         const failOver = `Wait for the failover. If none begins, send one Sentinel \`SENTINEL FAILOVER ${name}\`. Then start this server again, or continue its process. ${ONLY_WITH_DATA}`;
         for (const [role, nodes, cure, login] of [
           ['master', [master], failOver, serverLogin(name)],

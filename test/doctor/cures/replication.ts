@@ -296,7 +296,9 @@ export const SENTINEL: readonly Case[] = [
     },
     async follow(cure, scene) {
       scene.replica = await scene.start(cure.command('replicaof'));
-      await (await cure.next('warning node-down')).send('SENTINEL RESET', {}, scene.sentinels);
+      const removal = await cure.next('warning node-down');
+      removal.says('first cure any replica that has no link');
+      await removal.send('SENTINEL RESET', {}, scene.sentinels);
     },
   },
 ];
