@@ -5,7 +5,9 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { LOAD } from '../../src/doctor/checks/load.js';
 import { CHECK_IDS } from '../../src/doctor/examine.js';
+import { Reading } from '../../src/doctor/reading.js';
 import { createCluster, createSentinels } from '../../src/index.js';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
@@ -18,6 +20,24 @@ import { doctor, expectHealthy, finding, report } from './harness.js';
 
 const opened = new Opened();
 const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
+
+test('the first COMMAND DOCS of respd is no slow command of a program', () => {
+  const slowCommands = (info: string) => {
+    const node = new Reading(
+      '127.0.0.1:6379',
+      `# Server\r\nserver_time_usec:1000000000\r\n${info}`,
+    );
+    const entries = [
+      [2, 990, 150_000, ['COMMAND', 'DOCS']],
+      [1, 990, 150_000, ['SORT', 'list']],
+    ];
+    node.replies.set('SLOWLOG GET 128', entries);
+    const check = LOAD.find(({ id }) => id === 'slow-commands');
+    return [...check.find(node)].map(({ figures }) => figures.command);
+  };
+  expect(slowCommands('js_heap_limit:1\r\n')).toEqual(['SORT']);
+  expect(slowCommands('')).toEqual(['COMMAND', 'SORT']);
+});
 
 describe('there is no warning about', () => {
   test('a default server', async () => {

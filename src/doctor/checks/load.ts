@@ -36,6 +36,8 @@ export const LOAD: readonly Check[] = [
         const name = HAS_SUBCOMMANDS.test(words[0] ?? '') ? words.join(' ') : String(words[0]);
         // The doctor must not find itself.
         if ([...node.replies.keys()].some((own) => `${own} `.startsWith(`${name} `))) continue;
+        // Clients such as redis-cli send it as they connect, and only respd's first reply is slow.
+        if (name === 'COMMAND' && node.isRespd) continue;
         const ms = Math.round(Number(usec) / 1000);
         if (
           node.nowSeconds - Number(time) < RECENT_SECONDS &&
