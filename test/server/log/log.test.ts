@@ -1,4 +1,4 @@
-import {
+import fs, {
   existsSync,
   mkdtempSync,
   readFileSync,
@@ -7,9 +7,10 @@ import {
   symlinkSync,
   unlinkSync,
 } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { openLog } from '../../../src/server/log/log.js';
 
 /** A disk that is always full. */
@@ -23,6 +24,26 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true }));
 
 const lines = () => readFileSync(file, 'utf8').split('\n').slice(0, -1);
+
+/** Collects what is written to the descriptor of standard error, until the test ends. */
+function captureStderr(): string[] {
+  const captured: string[] = [];
+  const { writeSync } = fs;
+  const spy = vi
+    .spyOn(fs, 'writeSync')
+    .mockImplementation((fd, data, ...rest) =>
+      fd === 2 ? captured.push(String(data)) : writeSync(fd, data, ...rest),
+    );
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  });
+  return captured;
+}
+
+const cannotWrite = (why: string) =>
+  `Can't write the server log to ${file}: ${why}. Buffering lines in memory.\n`;
 
 describe('The server log', () => {
   it("uses Redis's line format and honours the log level", () => {
@@ -76,6 +97,7 @@ describe('The server log', () => {
   const written = () => (existsSync(file) ? lines() : []);
 
   it('buffers lines while its directory is missing, and reports the outage afterwards', async () => {
+    const stderr = captureStderr();
     const log = openLog({ file, format: 'redis', level: 'notice' });
     log.notice('one');
     renameSync(directory, `${directory}.away`);
@@ -89,11 +111,13 @@ describe('The server log', () => {
       'three',
       'The server log was temporarily not writable: No such file or directory. Lines lost: 0',
     ]);
+    expect(stderr).toEqual([cannotWrite('No such file or directory')]);
   });
 
   it.skipIf(!existsSync(FULL))(
     'buffers a limited amount while the disk is full, and counts the lines lost',
     async () => {
+      const stderr = captureStderr();
       symlinkSync(FULL, file);
       const log = openLog({ file, format: 'redis', level: 'notice' });
       const long = 'x'.repeat(1024 * 1024);
@@ -102,6 +126,7 @@ describe('The server log', () => {
       unlinkSync(file);
       await expect.poll(written).toHaveLength(4);
       expect(lines().at(-1)).toMatch(/No space left on device\. Lines lost: 2$/);
+      expect(stderr).toEqual([cannotWrite('No space left on device')]);
     },
   );
 
