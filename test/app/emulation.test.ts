@@ -1,3 +1,4 @@
+// @slow
 /** `emulate` without a real server. test/interchange/emulation.long.ts compares it with them. */
 import { describe, expect, it, vi } from 'vitest';
 import { createCluster, createSentinels } from '../../src/index.js';

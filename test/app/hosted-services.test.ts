@@ -1,4 +1,3 @@
-// @slow
 /** `emulate` with a hosted service. BullMQ runs under each in test/interchange/bullmq.test.ts. */
 import { Redis as RestClient } from '@upstash/redis';
 import { describe, expect, it } from 'vitest';

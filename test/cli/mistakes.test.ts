@@ -1,4 +1,3 @@
-// @slow
 /** A command line that follows the habits of a shell or of Compose is answered with the one that works. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

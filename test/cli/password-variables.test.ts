@@ -1,4 +1,3 @@
-// @slow
 /** The warning about a password that is in the environment, but not in force. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,3 @@
-// @slow
 /** What `respd run` does for a project: its folder, its variables, its workers and its warnings. */
 import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+// @slow
 /**
  * Signals that must not stop the server, and the Node.js inspector. The inspector allows remote
  * code execution, so a signal must not open it.

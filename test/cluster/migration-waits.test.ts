@@ -1,4 +1,3 @@
-// @slow
 /** Whom a slot migration waits for, with whole servers on a simulated clock and network. */
 import { expect, test } from 'vitest';
 import { cluster } from '../replication/simulated.js';

@@ -1,4 +1,3 @@
-// @slow
 /**
  * Compares cjson, cmsgpack, struct and bit with redis-server: the same seeded calls must give
  * identical results and error messages.

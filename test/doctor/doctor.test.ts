@@ -1,3 +1,4 @@
+// @slow
 /** The command, and the deployments that must have no warning. The long files cause each finding, and follow its cure. */
 
 import { once } from 'node:events';

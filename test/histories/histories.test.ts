@@ -1,4 +1,3 @@
-// @slow
 /**
  * A few operators' histories that failed on 0.7.0. Building 0.6.0 would double the time, and it
  * could only excuse a difference from Redis. So these run without it, and must show none.

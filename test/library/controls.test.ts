@@ -1,3 +1,4 @@
+// @slow
 /** The RESPD command, on a server's own port and on its control port. */
 import { Cluster } from 'ioredis';
 import { createClient } from 'redis';

@@ -1,3 +1,4 @@
+// @slow
 import { Duplex } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { encodeCommand, type Reply, ReplyDecoder, RespClient, showReply } from './resp-client.js';

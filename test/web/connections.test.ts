@@ -1,4 +1,3 @@
-// @slow
 /** How the web UI reaches the other nodes of a cluster. */
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { createCluster, createServer, type RespdCluster, type RespdNode } from '../../src/index.js';

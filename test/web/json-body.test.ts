@@ -1,3 +1,4 @@
+// @slow
 /** Request bodies that are within the size limit, but expand to more than a small heap. */
 import { expect, test } from 'vitest';
 import { info, withHeap } from '../memory/small-heap.js';

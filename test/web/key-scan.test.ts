@@ -1,4 +1,3 @@
-// @slow
 /** The endpoints that scan the keyspace: across a cluster, under ACL rules, and for deletion. */
 import { afterEach, describe, expect, it } from 'vitest';
 import {

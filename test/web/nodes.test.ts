@@ -1,3 +1,4 @@
+// @slow
 /** The endpoints that ask every node of a cluster. */
 import { expect, it } from 'vitest';
 import { createCluster } from '../../src/index.js';

@@ -1,3 +1,4 @@
+// @slow
 /** The routes for export and import. test/transfer tests the format and the types. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+// @slow
 /** `--export` and `--import`: files, reports, databases and clusters. */
 import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';

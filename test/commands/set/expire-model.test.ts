@@ -1,4 +1,3 @@
-// @slow
 /** Random commands on sets with member TTLs, against a model, a replica and an RDB file. */
 import { expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';

@@ -1,4 +1,3 @@
-// @slow
 /**
  * The arena against a model: a list of live blocks, each filled with a pattern of its own. A block
  * that overlaps another, or whose bytes change while it is in use, breaks the pattern.

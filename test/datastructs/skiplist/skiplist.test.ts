@@ -1,4 +1,3 @@
-// @slow
 /** The skip list against a sorted array, with checked memory. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,3 @@
-// @slow
 /** Which values stay open, and what they cost. */
 import { afterEach, expect, test, vi } from 'vitest';
 import { PackedValues } from '../../../src/keyspace/packing/packed-values.js';

@@ -1,4 +1,3 @@
-// @slow
 /** Replayed JSON writes have their writer's meaning, and respd's own mean the same everywhere. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';

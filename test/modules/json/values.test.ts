@@ -1,3 +1,4 @@
+// @slow
 import fc from 'fast-check';
 import { createClient } from 'redis';
 import { describe, expect, test } from 'vitest';

@@ -1,3 +1,4 @@
+// @slow
 /** The replies of the sketches' commands. Their numbers are RedisBloom's. */
 import { sketchCommands } from '../../../src/modules/sketches/commands/index.js';
 import { describeReplies, type Row } from '../../support/module-type.js';

@@ -1,3 +1,4 @@
+// @slow
 /** Serialized sketches: RDB files, SCANDUMP chunks and the AOF. */
 import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

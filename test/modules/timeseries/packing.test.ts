@@ -1,3 +1,4 @@
+// @slow
 /** Small series have no objects between commands, and behave like those that keep them. */
 import { expect, test, vi } from 'vitest';
 import { AGGREGATORS, ENCODINGS } from '../../../src/server/config/types/timeseries.js';

@@ -1,3 +1,4 @@
+// @slow
 /** Two servers on the same data files. */
 import {
   cpSync,

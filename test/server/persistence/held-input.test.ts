@@ -1,4 +1,3 @@
-// @slow
 /**
  * Input that waits for a snapshot runs however its connection ends, and blocked clients keep their
  * order. Each case checks that the write is still waiting when it interferes.

@@ -1,4 +1,3 @@
-// @slow
 /**
  * A snapshot holds exactly the dataset at its cut, whatever happens meanwhile. Random commands run
  * between the entries of the keyspace walk and between the steps of large collections. They come

@@ -1,3 +1,4 @@
+// @slow
 /** An AOF that has the size of its checksums but other bytes is reported until a rewrite. */
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

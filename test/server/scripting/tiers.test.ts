@@ -1,4 +1,3 @@
-// @slow
 /** A script gives the same results in the first tier, after a restart in the middle, and when it is compiled at once. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Lua } from '../../../src/scripting/lua/lua.js';
