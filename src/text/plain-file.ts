@@ -78,17 +78,21 @@ function decoded(decoder: StringDecoder, bytes: Buffer, order: ByteOrder): Buffe
 function utf16Order(chunks: Iterable<Buffer>): ByteOrder | undefined {
   const zeros = [0, 0];
   let length = 0;
+  let firstZero = -1;
   for (const bytes of chunks) {
     const [first, second] = bytes;
     if (length === 0 && first === 0xff && second === 0xfe) return 'little';
     if (length === 0 && first === 0xfe && second === 0xff) return 'big';
+    if (length === 0 && (first === 0) !== (second === 0)) firstZero = first === 0 ? 0 : 1;
     length += bytes.length;
     if (!bytes.includes(0)) continue;
     for (let i = 0; i < bytes.length; i++) if (bytes[i] === 0) zeros[i & 1]!++;
   }
-  const most = length / 4;
-  if (zeros[0] === 0 && zeros[1]! > most) return 'little';
-  return zeros[1] === 0 && zeros[0]! > most ? 'big' : undefined;
+  // Characters such as U+4E00 and U+1F600 have a zero in their low byte. Then the first must be ASCII.
+  const isHighByte = (side: number) =>
+    zeros[side]! > length / 4 && (zeros[1 - side] === 0 || firstZero === side);
+  if (isHighByte(1)) return 'little';
+  return isHighByte(0) ? 'big' : undefined;
 }
 
 function withLineFeeds(bytes: Buffer): Buffer {

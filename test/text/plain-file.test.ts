@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { plainChunks, plainFile } from '../../src/text/plain-file.js';
 
-const TEXT = 'port 7000\nrequirepass "é €😍😍"\n';
+const TEXT = 'port 7000\nrequirepass "é €😍😀一"\n';
 const utf16 = Buffer.from(TEXT, 'utf16le');
 const swapped = Buffer.from(utf16).swap16();
 
