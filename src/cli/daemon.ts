@@ -10,6 +10,7 @@
  * standard input and pipes can be read only once, and may hold passwords.
  */
 import { spawn } from 'node:child_process';
+import { childEnvironment } from '../platform/processes.js';
 import { heapFlags } from './heap-size.js';
 
 /** The environment variable that marks the child. */
@@ -38,7 +39,7 @@ export function daemonize(workingDirectory: string, filesRead: FilesRead): Promi
     detached: true,
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     serialization: 'advanced',
-    env: { ...process.env, [CHILD_MARK]: '1' },
+    env: { ...childEnvironment(), [CHILD_MARK]: '1' },
   });
   return new Promise((resolve) => {
     const fail = (message: string) => {

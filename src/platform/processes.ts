@@ -1,5 +1,14 @@
-/** What the operating system reports about a process. */
+/** What the operating system reports about a process, and what a child process inherits. */
 import { readFileSync } from 'node:fs';
+
+/**
+ * The environment for a process or thread of respd that sends messages to its parent. Under `node --watch`,
+ * Node.js would otherwise report each loaded file through the same channel.
+ */
+export function childEnvironment(): NodeJS.ProcessEnv {
+  const { WATCH_REPORT_DEPENDENCIES: _, ...environment } = process.env;
+  return environment;
+}
 
 /** False only if the system says so. A zombie still exists. */
 export function processExists(pid: number): boolean {

@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { FORM_DEFAULTS } from '../../library/form-defaults.js';
+import { childEnvironment } from '../../platform/processes.js';
 import { newNodeUser } from '../../server/acl/node-user.js';
 import { optionLines } from '../../server/config/option-lines.js';
 import { reachableAt } from '../../server/network/listeners.js';
@@ -92,7 +93,7 @@ class Nodes {
     // that would open a window.
     const child = fork(process.argv[1]!, this.argumentsOf(port), {
       detached: process.platform !== 'win32',
-      env: { ...process.env, [LAUNCHED]: '1' },
+      env: { ...childEnvironment(), [LAUNCHED]: '1' },
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
     });
     this.running.add(child);

@@ -1,6 +1,7 @@
 /** What it takes to start dist/respd-host.js (controls/worker-main.ts) as a thread or a process. */
 import { existsSync } from 'node:fs';
 import { builtFile } from '../../platform/built-file.js';
+import { childEnvironment } from '../../platform/processes.js';
 import { type CreateServerOptions, expect, expectOptions } from '../own-options.js';
 
 /** @throws Error if another bundler has moved respd's code, or the package is gone */
@@ -15,7 +16,7 @@ export function hostProgram(): string {
 /** The caller's preloads, such as a test setup, must not run in the host. Yarn PnP cannot do without its own. */
 export function hostEnvironment(): NodeJS.ProcessEnv {
   const preloads = 'pnp' in process.versions ? {} : { NODE_OPTIONS: '' };
-  return { ...process.env, ...preloads };
+  return { ...childEnvironment(), ...preloads };
 }
 
 /** Whether these options make the server call the caller's code synchronously. */
