@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { likelyCauses } from '../../src/cli/run/missed-server.js';
 import { Opened } from '../support/opened.js';
 import { isPortFree } from '../support/ports.js';
+import { text } from '../support/resp-client.js';
 import { launch, RESPD } from './launch.js';
 
 const opened = new Opened();
@@ -49,6 +50,32 @@ test('a changed data file causes a warning until RESET applies it', async () => 
   expect(await cli(cwd, `${options} --appendonly no`, 'GET a')).not.toContain('has changed');
   expect(await cli(cwd, options, 'GET a', 'RESPD RESET')).toMatch(warned);
   expect(await cli(cwd, options, 'GET a')).toBe('2\n');
+});
+
+test('a data file that is added later causes a warning, unless it has no data', async () => {
+  const cwd = opened.folder();
+  writeFileSync(join(cwd, 'seed'), 'SET a 1');
+  writeFileSync(join(cwd, 'settings'), 'CONFIG SET hz 7');
+  expect(await cli(cwd, '--dir d', 'SET a 0')).toBe('OK\n');
+  expect(await cli(cwd, '--dir d --data-file settings', 'GET a')).toBe('0\n');
+  expect(await cli(cwd, '--dir d --data-file seed', 'GET a', 'RESPD RESET')).toMatch(
+    /^respd: seed is skipped, because .* was created without it.*\n.*\n0\nOK\n$/,
+  );
+  expect(await cli(cwd, '--dir d --data-file seed', 'GET a')).toBe('1\n');
+});
+
+test('a signal to all processes ends a shared server without an alarm', async () => {
+  const cwd = opened.folder();
+  const app = await startApp(cwd, '--dir', 'd');
+  const { descriptor, pid } = JSON.parse(readFileSync(join(cwd, 'd/respd-server.json'), 'utf8'));
+  process.kill(pid, 'SIGINT');
+  // It has no clients, but the command still holds it.
+  const client = await opened.client(descriptor);
+  expect(await text(client, 'PING')).toBe('+PONG');
+  client.close();
+  app.child.stdin.end();
+  expect(await app.ended).not.toMatch(/not reachable|unexpectedly/);
+  expect(app.child.exitCode).toBe(0);
 });
 
 test.each(['--appendonly no', '--private'])(

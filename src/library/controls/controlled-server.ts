@@ -29,6 +29,8 @@ import type { Controller } from './controller.js';
 import { startTarget } from './start-target.js';
 
 const LEASE_POLL_MS = 100;
+/** Users that got the same signal as the server have this long to release it after their commands end. */
+const RELEASE_MS = 5000;
 
 /** @throws the errors of `createServer` */
 export function startControlled(
@@ -131,9 +133,13 @@ export class ControlledServer implements ControlOwner, RunServer {
 
   /** Closes the server once its clients have left, or after DRAIN_MS. The last user's release closes it sooner. */
   async closeWhenIdle(): Promise<void> {
-    const endMs = performance.now() + DRAIN_MS;
-    const waits = () => !this.stopping && this.hasClients && performance.now() < endMs;
-    await until(() => (waits() ? 'serving' : undefined), Number.POSITIVE_INFINITY);
+    const waitWhile = (isBusy: () => boolean, limitMs: number) => {
+      const endMs = performance.now() + limitMs;
+      const waits = () => !this.stopping && isBusy() && performance.now() < endMs;
+      return until(() => (waits() ? 'serving' : undefined), Number.POSITIVE_INFINITY);
+    };
+    await waitWhile(() => this.hasClients, DRAIN_MS);
+    await waitWhile(() => this.isHeld(), RELEASE_MS);
     if (this.stopping === undefined) await this.close();
   }
 

@@ -11,7 +11,14 @@ import type { EmbeddedServer } from '../embedded-server.js';
 import { type CreateServerOptions, hasData, isOn, writerOf } from '../own-options.js';
 import { prepare } from '../preparation.js';
 import type { Plan } from '../remote/descriptor.js';
-import { recordedSeed, recordSeed, seedDigest, seedNames, UNSAVED } from '../seed-record.js';
+import {
+  NO_SEED,
+  recordedSeed,
+  recordSeed,
+  seedDigest,
+  seedNames,
+  UNSAVED,
+} from '../seed-record.js';
 import type { DataCopy } from '../testing/data-copy.js';
 import { seed } from '../testing/seeding.js';
 import { Controller } from './controller.js';
@@ -142,7 +149,7 @@ async function startStored(
   }
   // A mistake in the data must not leave a folder that counts as seeded.
   if (hasData(options)) await recordedData(options);
-  else if (!hasAof && !hasRdb) recordSeed(options.dir!, undefined);
+  else if (!hasAof && !hasRdb) recordSeed(options.dir!, NO_SEED);
   return startSeeded({ ...plan, options }, context);
 }
 
