@@ -68,6 +68,22 @@ describe('A server that receives SIGTERM', () => {
     );
   });
 
+  test.each([
+    ['save', 'Background saving started', ['save', '1 1']],
+    [
+      'rewrite',
+      'Background append only file rewriting started',
+      ['auto-aof-rewrite-min-size', '1'],
+    ],
+  ])('does not repeat a cancelled %s during the final save', async (_, started, setting) => {
+    const server = await start(...SAVING, '--appendonly', 'yes');
+    await ask(server, 'MSET', ...'abcdefghij'.split('').flatMap((key) => [key, 'v']));
+    await ask(server, 'CONFIG', 'SET', 'rdb-key-save-delay', '100000', ...setting);
+    await server.logs(new RegExp(started));
+    expect(await server.kill('SIGTERM')).toEqual({ code: 0, signal: null });
+    expect(server.output.split('Saving the final RDB snapshot')[1]).not.toContain(started);
+  });
+
   test('fsyncs the AOF, and loads it instead of dump.rdb at the next start', async () => {
     const first = await start('--appendonly', 'yes', '--save', '');
     await ask(first, 'SET', 'k', 'v');

@@ -37,7 +37,7 @@ import type { ServerLog } from '../log/log.js';
 import type { LatencyMonitor } from '../observability/latency-monitor.js';
 import type { Propagation } from '../propagation/propagation.js';
 import { AppendOnly } from './aof/append-only.js';
-import { AofBase } from './aof/base.js';
+import { AofBase, type AofBaseParts } from './aof/base.js';
 import { AofReplay } from './aof/replay.js';
 import { Backup } from './backup.js';
 import { ServerDataKeeper } from './data-keeper.js';
@@ -154,7 +154,7 @@ export class Persistence implements PersistenceApi {
       onSaved,
     });
     this.finalSave = new FinalSave({ ...this.rdbParts(), onSaved });
-    this.appendOnly = this.makeAppendOnly(new AofBase(this.rdbParts()));
+    this.appendOnly = this.makeAppendOnly(new AofBase(this.baseParts()));
     this.dataLoading = this.makeLoading();
     this.rdbLoading = this.makeRdbLoading();
     this.loading = this.makeLoader();
@@ -229,7 +229,7 @@ export class Persistence implements PersistenceApi {
     const { appendOnly, rdbSaves, snapshots } = this;
     cron.every(0, () => snapshots.cron());
     cron.every(0, () => {
-      if (this.isWhole) rdbSaves.cron();
+      if (this.isWhole && !this.finalSave.isRunning) rdbSaves.cron();
     });
     cron.every(0, () => appendOnly.cron(false));
     cron.every(0, () => this.usedBackup?.cron());
@@ -249,10 +249,14 @@ export class Persistence implements PersistenceApi {
     this.usedBackup ??= new (onDemand(Backup))({
       ...this.parts,
       // Omit the replication position: the incr file continues past it.
-      base: new AofBase({ ...this.rdbParts(), position: () => undefined }),
+      base: new AofBase({ ...this.baseParts(), position: () => undefined }),
       lastAofFile: () => this.appendOnly.file.folder.lastFile,
     });
     return this.usedBackup;
+  }
+
+  private baseParts(): AofBaseParts {
+    return { ...this.rdbParts(), finalSave: this.finalSave };
   }
 
   /** Fails a backup that is in progress. */

@@ -12,6 +12,7 @@ import { SaveError, saveRdbFile } from '../../../persistence/rdb/save-file.js';
 import type { SnapshotFormat } from '../../../persistence/snapshot/format.js';
 import { orNone } from '../../../platform/or-none.js';
 import { systemErrorText } from '../../../text/system-error.js';
+import type { FinalSave } from '../rdb/final-save.js';
 import { type RdbSettingsParts, rdbFormat, rdbSettings } from '../rdb/settings.js';
 import type { SnapshotEnd, Snapshots } from '../snapshots.js';
 import type { BaseJob, BaseOutcome, BaseWriter } from './rewriter.js';
@@ -22,6 +23,7 @@ const NOT_AS_COMMANDS =
 
 export interface AofBaseParts extends RdbSettingsParts {
   readonly disk: Disk;
+  readonly finalSave: FinalSave;
   readonly snapshots: Snapshots;
 }
 
@@ -29,7 +31,7 @@ export class AofBase implements BaseWriter {
   constructor(private readonly parts: AofBaseParts) {}
 
   get isBusy(): boolean {
-    return this.parts.snapshots.active !== undefined;
+    return this.parts.snapshots.active !== undefined || this.parts.finalSave.isRunning;
   }
 
   start(

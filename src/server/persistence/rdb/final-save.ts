@@ -35,6 +35,11 @@ export class FinalSave {
 
   constructor(private readonly parts: FinalSaveParts) {}
 
+  /** No background save or rewrite may start meanwhile: it would compete with this save, and outlive the server. */
+  get isRunning(): boolean {
+    return this.worker !== undefined;
+  }
+
   /** @returns whether the save succeeded. A failure is logged. */
   async run(): Promise<boolean> {
     const { config, log } = this.parts;
