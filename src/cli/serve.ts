@@ -278,7 +278,7 @@ function startFailure(error: unknown, { values }: Config, log: ServerLog): strin
     log.warning(
       `Port ${error.port} is in use by ${owner}. Stop it, or use another port: ${option} ${error.port! + 1}`,
     );
-  }
+  } else if (error.kind === 'http') log.warning(`Can't open the HTTP port: ${error.reason}`);
   return `Failed listening on port ${error.port} (${error.kind}), aborting.`;
 }
 
