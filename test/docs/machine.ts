@@ -23,7 +23,7 @@ export class Machine {
   /** @param env the variables of its shell */
   constructor(
     opened: Opened,
-    private readonly env = {},
+    readonly env: Record<string, string> = {},
   ) {
     const root = opened.folder();
     this.root = root;

@@ -28,13 +28,24 @@ describe('the shell commands of the manual', () => {
     machine = new Machine(opened);
   });
 
-  test('back up and restore the AOF', () => {
+  test('back up and restore the AOF, twice', () => {
     machine.configureProduction();
-    run('systemctl start respd; respd cli SET a before');
-    block('back up the AOF');
-    run('respd cli SET a after');
-    block('restore the AOF');
-    expect(run('respd cli GET a')).toBe('before\n');
+    run('systemctl start respd');
+    for (const night of ['first', 'second']) {
+      run(`respd cli SET a ${night}`);
+      block('back up the AOF');
+      run('respd cli SET a later');
+      run(`generation=$(ls -dt /backup/aof-* | head -n 1)\n${BLOCKS.get('exchange')}`);
+      block('after a flush');
+      expect(run('respd cli GET a')).toBe(`${night}\n`);
+    }
+  });
+
+  test.each(['', 'generation=/backup'])('change nothing without a generation: %j', (choice) => {
+    machine.configureProduction();
+    run('systemctl start respd; respd cli SET a live');
+    expect(() => run(`set +e; ${choice}\n${BLOCKS.get('exchange')}`)).toThrow();
+    expect(run('respd cli GET a')).toBe('live\n');
   });
 
   test('go back to a point in time', () => {

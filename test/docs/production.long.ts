@@ -56,7 +56,7 @@ test.each([
       await expect.poll(() => two.send('GET a')).toBe('wrong');
       expect(one.follow('check the backup')).toMatch(/Checksum OK.*RDB looks OK/s);
       two.follow('stop the replica');
-      one.follow('check the backup', 'restore');
+      one.follow('restore');
       two.follow('start the replica');
       for (const { send } of [one, two]) expect(send('--csv MGET a b')).toBe('"backed-up",NULL');
       await expectReplication(one, two, round);
@@ -66,10 +66,33 @@ test.each([
   },
 );
 
+test('pasted blocks leave the shell as it was, and a restore without a backup changes nothing', async () => {
+  const { one } = await deploy();
+  one.send('SET a live');
+  const output = one.machine.run(`set +e; umask 022\n${BLOCKS.get('back up')}umask`);
+  expect(output).toMatch(/\n0?022\n$/);
+  expect(() => one.machine.run(`set +e\n${BLOCKS.get('restore')}`)).toThrow();
+  expect(one.send('GET a')).toBe('live');
+});
+
+test('a new password replaces the old one, also after a restart', async () => {
+  const { one, two } = await deploy();
+  const [assignment, password] = /new=(\S+)/.exec(BLOCKS.get('add a password'));
+  for (const step of ['add a password', 'use the password', 'remove the old password'])
+    for (const { machine } of [two, one]) {
+      machine.run(`${assignment}\n${BLOCKS.get(step)}`);
+      if (step === 'use the password') machine.env.REDISCLI_AUTH = password;
+      machine.run('systemctl restart respd');
+      await expect.poll(() => two.send('INFO replication')).toContain('master_link_status:up');
+    }
+  await expectReplication(one, two, 'after');
+  for (const { send } of [one, two]) expect(() => send(`AUTH ${PASSWORD}`)).toThrow('WRONGPASS');
+});
+
 test('old backups are deleted only after a new backup has succeeded', async () => {
   const { one } = await deploy();
   const folder = join(one.machine.root, 'backup');
-  const old = 'respd-2001-01-01.rdb';
+  const old = 'respd-2001-01-01.rdb.gz';
   writeFileSync(join(folder, old), '');
   utimesSync(join(folder, old), 0, 0);
   one.machine.run('systemctl stop respd');
@@ -77,7 +100,7 @@ test('old backups are deleted only after a new backup has succeeded', async () =
   expect(readdirSync(folder)).toContain(old);
   one.machine.run('systemctl start respd');
   one.follow('back up');
-  expect(readdirSync(folder)).toEqual([expect.stringMatching(/^respd-(?!2001).*\.rdb$/)]);
+  expect(readdirSync(folder)).toEqual([expect.stringMatching(/^respd-(?!2001).*\.rdb\.gz$/)]);
 });
 
 test('an upgrade with a planned failover keeps the data and the new roles', async () => {
