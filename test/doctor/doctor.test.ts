@@ -22,13 +22,14 @@ import { doctor, expectHealthy, finding, report } from './harness.js';
 const opened = new Opened();
 const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 
-test('the first COMMAND DOCS of respd is no slow command of a program', () => {
+test('the first COMMAND DOCS of respd and its queries in time slices are no slow commands', () => {
   const slowCommands = (info: string) => {
     const node = new Reading(
       '127.0.0.1:6379',
       `# Server\r\nserver_time_usec:1000000000\r\n${info}`,
     );
     const entries = [
+      [3, 990, 2_000_000, ['FT.SEARCH', 'index', '*']],
       [2, 990, 150_000, ['COMMAND', 'DOCS']],
       [1, 990, 150_000, ['SORT', 'list']],
     ];
@@ -37,7 +38,7 @@ test('the first COMMAND DOCS of respd is no slow command of a program', () => {
     return [...check.find(node)].map(({ figures }) => figures.command);
   };
   expect(slowCommands('js_heap_limit:1\r\n')).toEqual(['SORT']);
-  expect(slowCommands('')).toEqual(['COMMAND', 'SORT']);
+  expect(slowCommands('')).toEqual(['FT.SEARCH', 'COMMAND', 'SORT']);
 });
 
 describe('there is no warning about', () => {

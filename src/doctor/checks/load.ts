@@ -19,6 +19,9 @@ const SLOW_MS = 100;
 /** The default of `slowlog-log-slower-than`. KEYS gets slower with each key, so it is named early. */
 const SLOW_KEYS_MS = 10;
 const HAS_SUBCOMMANDS = /^(ACL|CLIENT|CLUSTER|CONFIG|DEBUG|FUNCTION|MEMORY|SCRIPT|XINFO)$/;
+/** respd serves other clients during these, and its slow log has the sum of their time slices. */
+const RUNS_IN_SLICES =
+  /^(FT\.(SEARCH|AGGREGATE|HYBRID|CURSOR|PROFILE)|TS\.\w*RANGE|JSON\.M?GET|VSIM|AROP|ARGREP|RESTORE)$/;
 const BLOCKED_MS = 1000;
 /** Full syncs beyond the first of each replica. */
 const EXTRA_SYNCS = 3;
@@ -36,8 +39,8 @@ export const LOAD: readonly Check[] = [
         const name = HAS_SUBCOMMANDS.test(words[0] ?? '') ? words.join(' ') : String(words[0]);
         // The doctor must not find itself.
         if ([...node.replies.keys()].some((own) => `${own} `.startsWith(`${name} `))) continue;
-        // Clients such as redis-cli send it as they connect, and only respd's first reply is slow.
-        if (name === 'COMMAND' && node.isRespd) continue;
+        // Clients such as redis-cli send COMMAND as they connect, and only respd's first reply is slow.
+        if (node.isRespd && (name === 'COMMAND' || RUNS_IN_SLICES.test(name))) continue;
         const ms = Math.round(Number(usec) / 1000);
         if (
           node.nowSeconds - Number(time) < RECENT_SECONDS &&

@@ -20,10 +20,8 @@ const EVERYWHERE = `Send the replicas the same CONFIG SET. ${KEEP_SETTING}`;
 const RAISE = '`CONFIG SET maxmemory SIZE`, with a size that fits the machine';
 const EVICT_ANY = '`CONFIG SET maxmemory-policy allkeys-lru`';
 const EVICT_NONE = '`CONFIG SET maxmemory-policy noeviction`';
-/** Whether the keys may be lost is a decision, which the doctor cannot make. */
-const MAKE_ROOM =
-  `If any key must not be lost, such as a job in a queue, delete what is no longer needed, or send ${RAISE}. ` +
-  `If every key may be lost, as in a cache, send ${EVICT_ANY} instead. ${EVERYWHERE}`;
+const EVICT_CACHED = '`CONFIG SET maxmemory-policy volatile-lru`';
+const MIXED = `If the server holds both kinds, give only the cached keys a TTL, and send ${EVICT_CACHED}.`;
 
 export const MEMORY: readonly Check[] = [
   {
@@ -32,7 +30,7 @@ export const MEMORY: readonly Check[] = [
     *find(node) {
       if (!isFull(node)) return;
       const message = `Writes are refused with OOM: ${usageText(node)}, and no key can be evicted under ${policyOf(node)}.`;
-      yield found('critical', [message, MAKE_ROOM], usage(node));
+      yield found('critical', [message, fullCure(node)], usage(node));
     },
   },
   {
@@ -52,7 +50,7 @@ export const MEMORY: readonly Check[] = [
     *find(node) {
       if (policyOf(node) !== 'noeviction' || !(shareOf(node) >= NEAR_SHARE) || isFull(node)) return;
       const message = `${usageText(node)}. Under noeviction, writes are refused at the limit.`;
-      yield found('warning', [message, MAKE_ROOM], usage(node));
+      yield found('warning', [message, fullCure(node)], usage(node));
     },
   },
   {
@@ -60,8 +58,7 @@ export const MEMORY: readonly Check[] = [
     on: 'master',
     *find(node) {
       const [keys, expires] = [total(node, 'keys'), total(node, 'expires')];
-      if (!policyOf(node).startsWith('volatile') || shareOf(node) === 0 || expires >= keys / 100)
-        return;
+      if (!isVolatile(node) || shareOf(node) === 0 || expires >= keys / 100) return;
       const message = `${policyOf(node)} evicts only keys with a TTL, and ${expires} of ${keys} keys have a TTL. ${usageText(node)}.`;
       const cure =
         `If this is a store or a queue, send ${EVICT_NONE}, and raise maxmemory before it is reached. ` +
@@ -79,7 +76,11 @@ export const MEMORY: readonly Check[] = [
       const keys = node.number('evicted_keys');
       if (!(keys > 0) || node.text('aof_enabled') !== '1') return;
       const message = `This server keeps an AOF, but has evicted keys: ${keys}. A restart does not bring them back.`;
-      const cure = `A cache needs no cure. If any key must not be lost, first send ${RAISE}, and then ${EVICT_NONE}. ${EVERYWHERE} ${RESET_COUNT}`;
+      const stop = `first send ${RAISE} and holds all keys, and then ${EVICT_NONE}.`;
+      const choice = isVolatile(node)
+        ? `Only keys with a TTL were evicted. If those may be lost, as cached values beside a queue, no cure is needed. If keys with a TTL must stay too, ${stop}`
+        : `A cache needs no cure. If no key may be lost, ${stop} ${MIXED}`;
+      const cure = `${choice} ${EVERYWHERE} ${RESET_COUNT}`;
       yield found('notice', [message, cure], { keys });
     },
   },
@@ -154,6 +155,14 @@ export const MEMORY: readonly Check[] = [
   },
 ];
 
+/** Whether the keys may be lost is a decision, which the doctor cannot make. */
+function fullCure(node: Reading): string {
+  return (
+    `If any key must not be lost, such as a job in a queue, delete what is no longer needed, or send ${RAISE}. ` +
+    `If every key may be lost, as in a cache, send ${EVICT_ANY} instead. ${isVolatile(node) ? '' : `${MIXED} `}${EVERYWHERE}`
+  );
+}
+
 /** A limit below the size of the data takes effect at once, so the cure says how. */
 function limitCure(node: Reading, fittingBytes: number): string {
   const send = `\`CONFIG SET maxmemory ${formatMemory(fittingBytes)}\``;
@@ -166,6 +175,10 @@ function limitCure(node: Reading, fittingBytes: number): string {
 
 function policyOf(node: Reading): string {
   return node.text('maxmemory_policy') ?? '';
+}
+
+function isVolatile(node: Reading): boolean {
+  return policyOf(node).startsWith('volatile');
 }
 
 function total(node: Reading, field: 'keys' | 'expires'): number {
@@ -192,10 +205,7 @@ function isFull(node: Reading): boolean {
   const policy = policyOf(node);
   const hasRefused = node.text('errorstat_OOM') !== undefined;
   if (!(shareOf(node) > (hasRefused ? FULL_SHARE : 1))) return false;
-  if (
-    policy === 'noeviction' ||
-    total(node, policy.startsWith('volatile') ? 'expires' : 'keys') === 0
-  )
+  if (policy === 'noeviction' || total(node, isVolatile(node) ? 'expires' : 'keys') === 0)
     return true;
   return hasRefused && node.number('current_eviction_exceeded_time') > EVICTION_MAX_MS;
 }

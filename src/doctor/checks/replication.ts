@@ -168,9 +168,10 @@ export const REPLICATION: readonly Check[] = [
       const message =
         'This master has replicas, but neither save points nor an AOF. If it restarts, it is empty, and its replicas may then delete their data too.';
       const withoutDisk = node.isRespd
-        ? ' If the data must stay off the disk, send every node `CONFIG SET replica-refuse-empty-master restarted` instead.'
+        ? ' If the data must stay off the disk, send every node `CONFIG SET replica-refuse-empty-master restarted` instead. Without Sentinels or a cluster, each restart of the master then needs you to promote a replica, which serves old data until then.'
         : '';
-      const cure = `Send \`CONFIG SET appendonly yes\`.${withoutDisk} ${KEEP_SETTING} Do not restart before that CONFIG SET has finished writing the AOF.`;
+      const send = isCache ? 'A cache needs no cure. If the data must survive, send' : 'Send';
+      const cure = `${send} \`CONFIG SET appendonly yes\`.${withoutDisk} ${KEEP_SETTING} Do not restart before that CONFIG SET has finished writing the AOF.`;
       if (!isGuarded(node, all))
         yield found(warningIf(!isCache && !isForDevelopment), [message, cure], { replicas });
     },

@@ -50,6 +50,20 @@ export const MEMORY: readonly Case[] = [
     },
   },
   {
+    finding: 'warning memory-near-limit',
+    about: 'a cache beside a queue',
+    lines: ['maxmemory 20mb'],
+    async cause({ master }) {
+      await repeat(master, 1000, (i) => ['SET', `page:${i}`, VALUE, 'EX', 1000]);
+      await fill(master, 0.92);
+    },
+    async follow(cure, { master, nodes }) {
+      await cure.send('CONFIG SET maxmemory-policy volatile-lru', {}, nodes);
+      for (let i = 1000; i < 3000; i++)
+        expect(await master.text(`SET page:${i} ${VALUE} EX 1000`)).toBe('+OK');
+    },
+  },
+  {
     finding: 'warning no-ttls',
     about: 'a queue, which then outgrows its limit',
     lines: ['maxmemory 20mb', 'maxmemory-policy volatile-lru'],
@@ -72,6 +86,7 @@ export const MEMORY: readonly Case[] = [
     },
     async follow(cure, { master, nodes }) {
       expect(cure.findings[0].figures.keys).toBeGreaterThan(500);
+      cure.says('If those may be lost, as cached values beside a queue, no cure is needed');
       cure.says('first send `CONFIG SET maxmemory SIZE`');
       await cure.send('CONFIG SET maxmemory SIZE', { SIZE: '100mb' }, nodes);
       await cure.send('CONFIG SET maxmemory-policy noeviction', {}, nodes);
