@@ -161,6 +161,19 @@ describe.skipIf(
     );
   });
 
+  test.each(['#REPL:2:id:0\r\n#POS:none\r\n', '#HISTORY:id\r\n#AT:0:0\r\n'])(
+    '--truncate-to-timestamp finds nothing before a time in %j',
+    (positions) => {
+      const writes = '#TS:200\r\n*2\r\n$3\r\nDEL\r\n$1\r\na\r\n';
+      const args = ['--truncate-to-timestamp', '100', 'a.aof'];
+      write('a.aof', writes);
+      const refusal = comparable(real(args));
+      write('a.aof', positions + writes);
+      expect(comparable(ours(args))).toEqual(refusal);
+      expect(readFileSync(join(dir, 'a.aof'), 'latin1')).toBe(positions + writes);
+    },
+  );
+
   test('an RDB preamble is checked too', () => {
     const rdb = Buffer.concat([
       Buffer.from('REDIS0009\xfe\0\0\x01k\x01v\xff', 'latin1'),

@@ -29,6 +29,11 @@ export interface AofPosition {
   readonly db: number;
 }
 
+/** Whether a line is one of these annotations, of either version. */
+export function isPositionAnnotation(line: string): boolean {
+  return /^#(REPL|POS|HISTORY|AT):/.test(line);
+}
+
 const NOWHERE = -1;
 const POSITION_PREFIX = '#POS:';
 const HISTORY = /^#REPL:2:([0-9a-f]{40}):([0-9a-f]{1,8})\r\n$/;

@@ -8,6 +8,7 @@
  *
  * The behaviour follows redis-check-aof.c of Redis 7.2.
  */
+import { isPositionAnnotation } from '../../persistence/aof/position-annotations.js';
 import type { Disk } from '../../persistence/disk.js';
 import { untilNul } from '../../text/c-string.js';
 import { systemErrorText } from '../../text/system-error.js';
@@ -95,6 +96,8 @@ function stop(session: CheckSession, text: string): never {
 class FileCheck {
   /** The offset of the item read last, for error messages. */
   private readAt = 0;
+  /** The offset after the position annotations with which the file begins. Redis writes none. */
+  private contentAt = 0;
   private error = '';
   /** The number of MULTIs without an EXEC. */
   private multi = 0;
@@ -155,13 +158,15 @@ class FileCheck {
     const line = input.line(ANNOTATION_LINE)!;
     const limit = session.timestamp;
     if (input.position > this.sums.damagedAt) return true;
+    if (this.readAt === this.contentAt && isPositionAnnotation(line.toString('latin1')))
+      this.contentAt = input.position;
     if (limit === 0n || line.toString('latin1', 0, 4) !== '#TS:') return true;
     const time = parseLong(line, 4);
     if (time.isOutOfRange || line[time.end] !== 13) {
       stop(session, 'Invalid timestamp annotation\n');
     }
     if (time.value <= limit) return true;
-    if (this.readAt === 0) {
+    if (this.readAt === this.contentAt) {
       stop(session, `AOF ${file.path} has nothing before timestamp ${limit}, aborting...\n`);
     }
     if (!file.isLast) {
