@@ -11,7 +11,7 @@ import { DataFile } from './testing/data-file.js';
 
 const VERSION = 1;
 const RECORD = 'respd-seed.json';
-/** The digest of no commands, for a folder that was created without initial data. */
+/** The digest of no commands, for a folder that was created without a data file. */
 export const NO_SEED = createHash('sha256').digest('hex');
 /** The commands whose effect is not saved with the data, so that each start needs them. */
 export const UNSAVED = /^(acl|config|ft\.config|script)\b/i;
@@ -37,7 +37,7 @@ export function seedNames(dir: string, dataFile: string | undefined): string[] {
   return [digest, ...orNone(() => [relative(realpathSync(dir), realpathSync(dataFile!))])];
 }
 
-/** @param digest undefined if the folder's initial data comes from no file that can be read again */
+/** @param digest undefined if the data file cannot be read again, as with a pipe */
 export function recordSeed(dir: string, digest: string | undefined): void {
   // A server outlives the deletion of its folder.
   if (!existsSync(dir)) return;

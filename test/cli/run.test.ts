@@ -62,6 +62,9 @@ test('a data file that is added later causes a warning, unless it has no data', 
     /^respd: seed is skipped, because .* was created without it.*\n.*\n0\nOK\n$/,
   );
   expect(await cli(cwd, '--dir d --data-file seed', 'GET a')).toBe('1\n');
+  await cli(cwd, '--dir e', 'SET a 0');
+  for (const option of [' --data-file-runs always', ''])
+    expect(await cli(cwd, `--dir e --data-file seed${option}`, 'GET a')).toBe('1\n');
 });
 
 test('a signal to all processes ends a shared server without an alarm', async () => {

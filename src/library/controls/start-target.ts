@@ -139,7 +139,11 @@ async function startStored(
 ): Promise<Controller> {
   const { hasAof, hasRdb, options } = stored;
   if (hasData(options) && (hasAof || hasRdb)) {
-    if (plan.dataFileRuns === 'always') return startAlways(options, context);
+    if (plan.dataFileRuns === 'always') {
+      const controller = await startAlways(options, context);
+      recordSeed(options.dir!, digestToRecord(options));
+      return controller;
+    }
     if (!hasAof && isOn(options.appendonly) && plan.dataFileRuns === undefined)
       stored.warnings.push(NOT_SEEDED);
     const server = await startServer(options, context, UNSAVED);
@@ -168,9 +172,13 @@ async function startSeeded(plan: Plan, context: ServerContext, only?: RegExp): P
 
 /** Builds the initial data, and records that the folder is about to get it. */
 async function recordedData(options: CreateServerOptions): Promise<DataCopy> {
-  const digest = seedDigest(options.dataFile);
+  const digest = digestToRecord(options);
   const { commands, start } = await prepare('createServer', withoutExclusive(options));
   const copy = await copyOfInitialData(start, commands);
   recordSeed(options.dir!, digest);
   return copy;
+}
+
+function digestToRecord({ dataFile }: CreateServerOptions): string | undefined {
+  return dataFile === undefined ? NO_SEED : seedDigest(dataFile);
 }
