@@ -9,4 +9,11 @@ export const EXCEPTIONS: { reason: string; history: RegExp }[] = [
       'can no longer be loaded.',
     history: /\n(rm (base|incr)|clean by age)\n((?!start).*\n)*.* -> refused with -MISCONF$/,
   },
+  {
+    reason:
+      'Without an AOF, dump.rdb is loaded. 0.6.0 does that too, but has emptied the file when it ' +
+      'replayed FLUSHALL from the AOF, so it agrees with Redis by accident.',
+    history:
+      /\nFLUSHALL -> ok\n[\s\S]*\nstop with SIGKILL -> ok\n(configure .*\n)*configure appenddirname .*\n(configure .*\n)*start -> DBSIZE :[1-9].*$/,
+  },
 ];
