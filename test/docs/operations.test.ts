@@ -35,7 +35,7 @@ describe('the shell commands of the manual', () => {
       run(`respd cli SET a ${night}`);
       block('back up the AOF');
       run('respd cli SET a later');
-      run(`generation=$(ls -dt /backup/aof-* | head -n 1)\n${BLOCKS.get('exchange')}`);
+      run(`cd /backup; generation=$(ls -dt aof-* | head -n 1)\n${BLOCKS.get('exchange')}`);
       block('after a flush');
       expect(run('respd cli GET a')).toBe(`${night}\n`);
     }
@@ -62,6 +62,19 @@ describe('the shell commands of the manual', () => {
     expect(run('respd cli DBSIZE')).toBe('0\n');
     block('point in time');
     expect(run('respd cli GET a')).toBe('before\n');
+  });
+
+  test('refuse a time before the last rewrite of a master', async () => {
+    machine.configure('appendonly yes', 'aof-timestamp-enabled yes', 'repl-diskless-sync-delay 0');
+    run('systemctl start respd; respd cli --rdb /backup/starts-replication.rdb');
+    run('respd cli SET a 1; systemctl restart respd; respd cli BGREWRITEAOF');
+    await expect
+      .poll(() => run('respd cli INFO persistence'))
+      .toMatch(/aof_rewrite_in_progress:0.*aof_rewrites:1/s);
+    run('respd cli SET b 2');
+    expect(run('head -c 6 /var/lib/respd/appendonlydir/*.incr.aof')).toBe('#REPL:');
+    expect(() => block('point in time')).toThrow();
+    expect(run('systemctl start respd; respd cli MGET a b')).toBe('1\n2\n');
   });
 
   test.each(['yes', 'no'])('undo two flushes, with appendonly %s', (appendonly) => {

@@ -47,7 +47,10 @@ export async function readNodes({
       if (!(node instanceof Reading))
         results.push({ ...node, role: batch[i]!.role === 'master' ? 'master' : 'other' });
       else if (!isNeighbor(node, batch[i]!))
-        results.push({ address: node.address, reason: 'Another server answers at this address.' });
+        results.push({
+          address: node.address,
+          reason: 'Another server answers at this address, or its restart has gone unnoticed.',
+        });
       else if (isNew(node.text('run_id') ?? `at ${node.address}`)) {
         results.push(node);
         if (isTree) follow(node, batch[i]!.host);

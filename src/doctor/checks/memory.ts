@@ -21,7 +21,7 @@ const RAISE = '`CONFIG SET maxmemory SIZE`, with a size that fits the machine';
 const EVICT_ANY = '`CONFIG SET maxmemory-policy allkeys-lru`';
 const EVICT_NONE = '`CONFIG SET maxmemory-policy noeviction`';
 const EVICT_CACHED = '`CONFIG SET maxmemory-policy volatile-lru`';
-const MIXED = `If the server holds both kinds, give only the cached keys a TTL, and send ${EVICT_CACHED}.`;
+const MIXED = `If the server holds both kinds, give only the cached keys a TTL, including those that exist already, and then send ${EVICT_CACHED}.`;
 
 export const MEMORY: readonly Check[] = [
   {
@@ -78,7 +78,7 @@ export const MEMORY: readonly Check[] = [
       const message = `This server keeps an AOF, but has evicted keys: ${keys}. A restart does not bring them back.`;
       const stop = `first send ${RAISE} and holds all keys, and then ${EVICT_NONE}.`;
       const choice = isVolatile(node)
-        ? `Only keys with a TTL were evicted. If those may be lost, as cached values beside a queue, no cure is needed. If keys with a TTL must stay too, ${stop}`
+        ? `The present policy evicts only keys with a TTL. If those may be lost, as cached values beside a queue, no cure is needed. If keys with a TTL must stay too, ${stop}`
         : `A cache needs no cure. If no key may be lost, ${stop} ${MIXED}`;
       const cure = `${choice} ${EVERYWHERE} ${RESET_COUNT}`;
       yield found('notice', [message, cure], { keys });
