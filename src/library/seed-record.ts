@@ -1,5 +1,5 @@
 /**
- * Remembers which `dataFile` a shared folder was seeded from, to warn when a later change or addition has no effect.
+ * Remembers which `dataFile` a shared folder was seeded from, to warn when a later change has no effect.
  * The record is a digest of the file's commands, so its name, comments and line endings do not count.
  * A folder whose record is missing, damaged or of another version causes no warning.
  */
@@ -11,8 +11,9 @@ import { DataFile } from './testing/data-file.js';
 
 const VERSION = 1;
 const RECORD = 'respd-seed.json';
-/** The digest of no commands, for a folder that was created without a data file. */
-export const NO_SEED = createHash('sha256').digest('hex');
+export const APPLY_SEED =
+  "To replace all data with the file's, end the folder's users, and run with the same options: " +
+  'respd run ... -- respd cli RESPD RESET';
 /** The commands whose effect is not saved with the data, so that each start needs them. */
 export const UNSAVED = /^(acl|config|ft\.config|script)\b/i;
 
@@ -37,7 +38,7 @@ export function seedNames(dir: string, dataFile: string | undefined): string[] {
   return [digest, ...orNone(() => [relative(realpathSync(dir), realpathSync(dataFile!))])];
 }
 
-/** @param digest undefined if the data file cannot be read again, as with a pipe */
+/** @param digest undefined if the folder's data comes from no file */
 export function recordSeed(dir: string, digest: string | undefined): void {
   // A server outlives the deletion of its folder.
   if (!existsSync(dir)) return;
@@ -58,13 +59,8 @@ export function changedSeedWarning(dir: string, dataFile: string): string | unde
   if (recorded === undefined) return undefined;
   const digest = seedDigest(dataFile);
   if (digest === undefined || digest === recorded) return undefined;
-  const problem =
-    recorded === NO_SEED
-      ? `${dataFile} is skipped, because ${dir} was created without it`
-      : `${dataFile} has changed since ${dir} was seeded`;
   return (
-    `${problem}, and the folder keeps its old data. ` +
-    "To replace all data with the file's, end the folder's users, and run with the same options: " +
-    `respd run ... -- respd cli RESPD RESET\nTo keep the data without this warning, delete ${path}.`
+    `${dataFile} has changed since ${dir} was seeded, and the folder keeps its old data. ` +
+    `${APPLY_SEED}\nTo keep the data without this warning, delete ${path}.`
   );
 }

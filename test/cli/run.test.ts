@@ -56,13 +56,13 @@ test('a data file that is added later causes a warning, unless it has no data', 
   const cwd = opened.folder();
   writeFileSync(join(cwd, 'seed'), 'SET a 1');
   writeFileSync(join(cwd, 'settings'), 'CONFIG SET hz 7');
-  expect(await cli(cwd, '--dir d', 'SET a 0')).toBe('OK\n');
-  expect(await cli(cwd, '--dir d --data-file settings', 'GET a')).toBe('0\n');
-  expect(await cli(cwd, '--dir d --data-file seed', 'GET a', 'RESPD RESET')).toMatch(
-    /^respd: seed is skipped, because .* was created without it.*\n.*\n0\nOK\n$/,
+  expect(await cli(cwd, '--dir d', 'SET own 0')).toBe('OK\n');
+  expect(await cli(cwd, '--dir d --data-file settings', 'GET own')).toBe('0\n');
+  expect(await cli(cwd, '--dir d --data-file seed', 'GET own', 'RESPD RESET')).toMatch(
+    /^respd: seed is skipped, because .* has none of its keys.* RESPD RESET\n0\nOK\n$/,
   );
   expect(await cli(cwd, '--dir d --data-file seed', 'GET a')).toBe('1\n');
-  await cli(cwd, '--dir e', 'SET a 0');
+  await cli(cwd, '--dir e', 'SET own 0');
   for (const option of [' --data-file-runs always', ''])
     expect(await cli(cwd, `--dir e --data-file seed${option}`, 'GET a')).toBe('1\n');
 });

@@ -12,7 +12,7 @@ import { type CreateServerOptions, hasData, isOn, writerOf } from '../own-option
 import { prepare } from '../preparation.js';
 import type { Plan } from '../remote/descriptor.js';
 import {
-  NO_SEED,
+  APPLY_SEED,
   recordedSeed,
   recordSeed,
   seedDigest,
@@ -101,9 +101,7 @@ async function startAlways(
 async function runTwice(
   options: CreateServerOptions,
 ): Promise<{ keys: Set<string>; error?: string } | undefined> {
-  // It may need the keys of a fixture. With a stopped clock, XADD * gives the same ID again.
-  const temporary = withoutExclusive({ ...options, clock: 'manual' });
-  const server = await startServer(temporary, {}, NO_SETTINGS).catch(() => undefined);
+  const server = await startSeedAlone(options);
   if (server === undefined) return undefined;
   const keys = new Set(keysOf(server));
   const digest = () => onDemand(datasetDigest)(server.core.keyspace.databases);
@@ -118,6 +116,13 @@ async function runTwice(
   } finally {
     await server.destroy();
   }
+}
+
+/** @returns a temporary server with only the initial data, or undefined if that needs the folder's keys */
+function startSeedAlone(options: CreateServerOptions): Promise<EmbeddedServer | undefined> {
+  // With a stopped clock, XADD * gives the same ID again.
+  const temporary = withoutExclusive({ ...options, clock: 'manual' });
+  return startServer(temporary, {}, NO_SETTINGS).catch(() => undefined);
 }
 
 function keysOf(server: EmbeddedServer): string[] {
@@ -139,22 +144,33 @@ async function startStored(
 ): Promise<Controller> {
   const { hasAof, hasRdb, options } = stored;
   if (hasData(options) && (hasAof || hasRdb)) {
-    if (plan.dataFileRuns === 'always') {
-      const controller = await startAlways(options, context);
-      recordSeed(options.dir!, digestToRecord(options));
-      return controller;
-    }
+    if (plan.dataFileRuns === 'always') return startAlways(options, context);
     if (!hasAof && isOn(options.appendonly) && plan.dataFileRuns === undefined)
       stored.warnings.push(NOT_SEEDED);
     const server = await startServer(options, context, UNSAVED);
+    if (!hasRdb && (await lacksSeed(server, options)))
+      stored.warnings.push(
+        `${options.dataFile} is skipped, because ${options.dir} is not new, and has none of its keys. ${APPLY_SEED}`,
+      );
     let initial: DataCopy | undefined;
     server.initialData = async () => (initial ??= await recordedData(options));
     return new Controller(server);
   }
   // A mistake in the data must not leave a folder that counts as seeded.
   if (hasData(options)) await recordedData(options);
-  else if (!hasAof && !hasRdb) recordSeed(options.dir!, NO_SEED);
+  else if (!hasAof && !hasRdb) recordSeed(options.dir!, undefined);
   return startSeeded({ ...plan, options }, context);
+}
+
+/** Whether the data file was added after the folder's first start: it has left no record, and no key. */
+async function lacksSeed(server: EmbeddedServer, options: CreateServerOptions): Promise<boolean> {
+  if (recordedSeed(options.dir!) !== undefined || seedDigest(options.dataFile) === undefined)
+    return false;
+  const seeded = await startSeedAlone(options);
+  if (seeded === undefined) return false;
+  const keys = new Set(keysOf(seeded));
+  await seeded.destroy();
+  return keys.size > 0 && !keysOf(server).some((key) => keys.has(key));
 }
 
 /** @param only as for `startServer` */
@@ -172,13 +188,9 @@ async function startSeeded(plan: Plan, context: ServerContext, only?: RegExp): P
 
 /** Builds the initial data, and records that the folder is about to get it. */
 async function recordedData(options: CreateServerOptions): Promise<DataCopy> {
-  const digest = digestToRecord(options);
+  const digest = seedDigest(options.dataFile);
   const { commands, start } = await prepare('createServer', withoutExclusive(options));
   const copy = await copyOfInitialData(start, commands);
   recordSeed(options.dir!, digest);
   return copy;
-}
-
-function digestToRecord({ dataFile }: CreateServerOptions): string | undefined {
-  return dataFile === undefined ? NO_SEED : seedDigest(dataFile);
 }
