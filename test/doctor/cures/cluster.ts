@@ -154,6 +154,7 @@ export const CLUSTER: readonly Case[] = [
       expect(cure.findings[0].figures).toEqual({ masters: 2 });
       await addNode(cure, scene);
       await cure.run('--cluster rebalance');
+      await scene.expectSlotsAgreed();
       await addReplica(cure, scene);
     },
   },
@@ -197,6 +198,7 @@ export const CLUSTER: readonly Case[] = [
       const [from, to] = await Promise.all(scene.nodes.slice(0, 2).map(idOf));
       const move = `--cluster-from ${from} --cluster-to ${to} --cluster-slots 1200`;
       await scene.cli(`--cluster reshard ${scene.master.address} ${move} --cluster-yes`);
+      await scene.expectSlotsAgreed();
     },
     follow: (cure) => cure.run('--cluster rebalance'),
   },

@@ -137,6 +137,13 @@ export class Scene {
     return out;
   }
 
+  /** Redis's replicas learn of moved slots by gossip. Until they have, the manager refuses to continue. */
+  async expectSlotsAgreed(): Promise<void> {
+    await expect
+      .poll(() => this.cli(`--cluster check ${this.master.address}`))
+      .toContain('All nodes agree');
+  }
+
   async examine(...args: string[]): Promise<DoctorReport> {
     if (this.disguise === undefined) return report(this.target, ...this.args, ...args);
     const { address = `127.0.0.1:${this.target.port}`, edit = String } = this.disguise;
