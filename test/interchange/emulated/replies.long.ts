@@ -36,19 +36,26 @@ describe.skipIf(lacksSuccessors(VARIABLES) || lacks(redisRequirement(['7.0'])))(
   async function start(emulate: Peer, isCluster: boolean): Promise<number[]> {
     const config = { ...CONFIG, 'cluster-enabled': isCluster ? 'yes' : 'no' };
     const args = Object.entries(config).flatMap(([name, value]) => [`--${name}`, value]);
+    // Redis 6.2 allows DEBUG, and lacks the directive.
+    if (emulate !== 'Redis 6.2') args.push('--enable-debug-command', 'yes');
     const variable = VARIABLES.find((one) => RELEASES[one] === emulate);
     const real = await (variable ? startSuccessor(opened, variable, args) : startRealRedis(args));
     opened.keep({ close: () => real.stop('SIGKILL') });
     const ours = await opened.server({
       ...config,
       emulate,
+      'enable-debug-command': 'yes',
       debugArena: false,
       log: { debug() {} },
     });
-    for (const server of isCluster ? [ours, real] : []) {
+    for (const server of [ours, real]) {
       const client = await opened.client(server);
-      await client.send('CLUSTER', 'ADDSLOTS', ...Array(16_384).keys());
-      await expect.poll(() => ask(client, 'CLUSTER INFO')).toContain('state:ok');
+      // A key that is stored with a past expiry time would count in DBSIZE until the server's next tick.
+      expect(await ask(client, 'DEBUG SET-ACTIVE-EXPIRE 0')).toBe('+OK');
+      if (isCluster) {
+        await client.send('CLUSTER', 'ADDSLOTS', ...Array(16_384).keys());
+        await expect.poll(() => ask(client, 'CLUSTER INFO')).toContain('state:ok');
+      }
       await client.send('QUIT');
     }
     return [ours.port, real.port];
