@@ -111,6 +111,18 @@ describe('A snapshot worker', () => {
     expect(await ask(client, 'PING')).toBe('+PONG');
   });
 
+  it.runIf(process.platform === 'linux')('starts after the idle shell was killed', async () => {
+    const [server, client] = await start();
+    await populate(server, client, MANY);
+    const [shell] = childrenOf(server.pid);
+    process.kill(shell, 'SIGKILL');
+    await expect.poll(() => isAlive(shell), POLL).toBe(false);
+    await ask(client, 'BGSAVE');
+    await expect.poll(() => isSaving(client), POLL).toBe(false);
+    expect(await ask(client, 'INFO persistence')).toContain('rdb_last_bgsave_status:ok');
+    expect(files(server)).toEqual(['dump.rdb']);
+  });
+
   it.each([
     ['small', 1000, '10000'],
     ['large', MANY, '10'],

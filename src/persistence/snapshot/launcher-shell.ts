@@ -93,6 +93,8 @@ export class LauncherShell {
     this.commands = stdio[3] as Writable;
     onLines(stdout!, (line) => this.heard(line));
     for (const part of [stdin!, stdout!, this.commands]) part.on('error', () => {});
+    // If the shell is killed, its waiting child keeps the pipes open, and `close` would not be emitted.
+    shell.once('exit', () => this.close());
     shell.once('close', () => this.ended());
     // The shell must not keep the server's process alive.
     shell.unref();
