@@ -32,9 +32,10 @@ export interface Setup {
 export const TOOLS = ['redis-cli', 'redis-benchmark', 'redis-check-aof', 'redis-check-rdb'];
 const MAIN_OPTIONS = ['--clients', '1', '--durable', '--tags', '-modules'];
 const NAMESPACES = ['--map-root-user', '--net', '--pid', '--mount-proc', '--kill-child'];
+/** Tests expect a paused replica to leave data in its master's buffer. Recent kernels would accept 32 MB for it. */
+const LIMIT_TCP_BUFFERS = 'echo 4096 131072 6291456 >/proc/sys/net/ipv4/tcp_rmem';
 /** The final `exit` keeps the shell as process 1, where it reaps orphaned servers. */
-const INIT =
-  'PATH=$PATH:/usr/sbin; ip link set lo up && mount -t tmpfs none /run && tclsh "$@"; exit';
+const INIT = `PATH=$PATH:/usr/sbin; ip link set lo up && mount -t tmpfs none /run && ${LIMIT_TCP_BUFFERS} && tclsh "$@"; exit`;
 
 function prepare(folder: string, { checkout, tools, flags }: Setup): void {
   cpSync(join(checkout, 'tests'), join(folder, 'tests'), { recursive: true });
