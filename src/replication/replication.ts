@@ -172,7 +172,7 @@ export class Replication implements ReplicationApi, ServerPart {
   }
 
   /**
-   * Configures the master at startup, before the data set is loaded. The cron connects afterwards.
+   * Configures the master at startup, before the data set is loaded. `begin` connects afterwards.
    */
   startAsReplica(master: MasterAddress): void {
     this.parts.config.force('replicaof', master);
@@ -183,7 +183,8 @@ export class Replication implements ReplicationApi, ServerPart {
   /** Called when the data set has been loaded. */
   begin(): void {
     this.hasBegun = true;
-    if (!this.isReplica) this.lostData.begin(this.hasKeys);
+    if (this.isReplica) this.link.cron();
+    else this.lostData.begin(this.hasKeys);
   }
 
   private get hasKeys(): boolean {

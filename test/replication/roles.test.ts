@@ -72,6 +72,15 @@ test("Sentinel's transaction of SLAVEOF, CONFIG REWRITE and CLIENT KILL succeeds
   expect(rig.info('replication', 'master_link_status')).toBe('down');
 });
 
+test('a server that starts as a replica connects without waiting for the cron', async () => {
+  await rig.close();
+  rig = new WaitingRig({ dir, save: [], replicaof: 'master 6379' }, { dial: master.dial });
+  await rig.server.load();
+  expect(master.connections).toHaveLength(0);
+  rig.server.begin();
+  expect(master.connections).toHaveLength(1);
+});
+
 test('REPLICAOF unblocks blocked clients with an error and disconnects them', async () => {
   const waiting = rig.connect();
   await rig.ask(waiting, 'BLPOP list 0');

@@ -128,7 +128,7 @@ export class MasterLink {
   }
 
   /**
-   * Sets the master but leaves connecting to the cron, since at startup the local data must be
+   * Sets the master but leaves connecting to `cron`, since at startup the local data must be
    * loaded first.
    */
   expect(master: MasterAddress): void {
@@ -154,7 +154,7 @@ export class MasterLink {
     this.parts.commands.leave();
   }
 
-  /** Called on each run of the server cron. */
+  /** Called at the end of startup, and on each run of the server cron. */
   cron(): void {
     if (this.master === undefined) return;
     const now = this.parts.clock.monotonicNow();
