@@ -227,13 +227,14 @@ export class Persistence implements PersistenceApi {
   /** Registers the periodic tasks. */
   schedule(cron: Cron): void {
     const { appendOnly, rdbSaves, snapshots } = this;
-    cron.every(0, () => snapshots.cron());
     cron.every(0, () => {
       if (this.isWhole && !this.finalSave.isRunning) rdbSaves.cron();
     });
     cron.every(0, () => appendOnly.cron(false));
     cron.every(0, () => this.usedBackup?.cron());
     cron.every(1000, () => appendOnly.cron(true));
+    // Last, so that a worker from this run is the server's first child, which tools take for Redis's fork.
+    cron.every(0, () => snapshots.cron());
   }
 
   applyConfig(config: Config): void {
