@@ -17,6 +17,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { distFile } from '../support/dist.js';
 import { OMITTED_TESTS, OWN_RUNNERS } from './suites.js';
 
@@ -88,13 +89,14 @@ export async function runUnit(unit: string, skipped: string[], setup: Setup): Pr
   const child = spawn('unshare', args, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
   let output = '';
   const silence = setTimeout(() => {
-    output += `\n[TIMEOUT]: no output for ${setup.silenceMs / 1000} s\n`;
+    output += `[TIMEOUT]: no output for ${setup.silenceMs / 1000} s\n`;
     child.kill('SIGKILL');
   }, setup.silenceMs);
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.setEncoding('utf8').on('data', (text: string) => {
-      output += text;
-      silence.refresh();
+  // Whole lines only: a helper script can die with an unfinished line on stderr, which would hide the next result.
+  for (const input of [child.stdout, child.stderr]) {
+    input.on('data', () => silence.refresh());
+    createInterface({ input }).on('line', (line: string) => {
+      output += `${line}\n`;
     });
   }
   const cleanUp = (): void => {
