@@ -62,13 +62,17 @@ test('it is refused until a former master has returned', async () => {
   expect(master.text('c')).toBe('1');
 });
 
-test('a replica that is down does not matter if the source has none', async () => {
-  const { migrate, replica } = await start(4);
-  replica.host.sleeps(60_000);
-  expect(await migrate(6)).toContain('success');
+test('it is refused also if the source has no replicas, since its keys may have had some', async () => {
+  const { master, migrate, pass, replica } = await start(4);
+  replica.host.sleeps(10_000);
+  expect(await migrate(6)).toMatch(REFUSED);
+  expect(await migrate(0)).toMatch(/^ReplyError.*is down/);
+  await pass(8);
+  expect(await migrate(1)).toContain('success');
+  expect([master.text('c'), replica.text('c')]).toEqual(['1', '1']);
 });
 
-test('nor if it is never elected', async () => {
+test('a replica that is down does not matter if it is never elected', async () => {
   const { ask, migrate, pass, replica } = await start();
   await ask(replica, 'CONFIG SET cluster-replica-no-failover yes');
   await pass(3);

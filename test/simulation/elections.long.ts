@@ -90,3 +90,15 @@ it('A replica that was paused during an import is not elected without the import
 it('A replica that syncs during an import and is then promoted drops the imported keys', async () => {
   expect((await runSeeds(clusterRestarts, 175, 175)).failure).toBeUndefined();
 });
+
+it('Confirmed writes survive two migrations through a master without replicas', async () => {
+  const faults: Fault[] = [
+    { kind: 'split', atMs: 362, forMs: 1, a: 2, b: 3, size: 0.25 },
+    { kind: 'isolate', atMs: 3177, forMs: 14_102, a: 4, b: 1, size: 0.64 },
+    { kind: 'renumber', atMs: 4461, forMs: 1, a: 1, b: 3, size: 0.7 },
+    { kind: 'split', atMs: 11_689, forMs: 1, a: 4, b: 1, size: 0.33 },
+  ];
+  const { counts, failure } = await runScenario(clusterRestarts, 33, { faults });
+  expect(failure).toBeUndefined();
+  expect(counts).toMatchObject({ emptyMasters: 1, failovers: 1 });
+});

@@ -47,9 +47,9 @@ export class SlotImport extends Move implements KeyspaceObserver {
     const { view } = parts.cluster;
     const { replicas, waits } = parts.replication;
     waits.awaitCondition(client, {
-      isDone: () => isReplicated(view, plan, replicas.facts(), client.lastWriteOffset),
+      isDone: () => isReplicated(view, plan.target, replicas.facts(), client.lastWriteOffset),
       error() {
-        const refusal = importRefusal(view, plan);
+        const refusal = importRefusal(view, plan.target);
         return refusal && `ERR ${refusal}`;
       },
     });

@@ -116,7 +116,7 @@ export class SlotMoves implements SlotMovesApi {
   }
 
   private requireSuccessorsUp(plan: MovePlan): void {
-    const refusal = importRefusal(this.view, plan);
+    const refusal = importRefusal(this.view, plan.target);
     if (refusal !== undefined) refuse(refusal);
   }
 

@@ -1,22 +1,17 @@
 /**
  * Which replicas of a migration's target must have the imported keys before the handover.
  *
- * If the source has replicas, WAIT may have confirmed its writes, and no failover may lose those. So every
- * node that could succeed the target needs them: its replicas, and a former master of its shard together
- * with the replicas that still follow that one. Otherwise, only the replicas that are connected are awaited.
+ * WAIT may have confirmed the writes to these keys, and no failover may lose those. That holds even if the source
+ * has no replicas, because it may have got the keys by a failover or an earlier migration. So every node that could
+ * succeed the target needs them: its replicas, and a former master of its shard together with the replicas that
+ * still follow that one.
  */
 import type { ReplicaFacts } from '../../server/api/replication/replicas.js';
 import { NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import type { ClusterView } from '../state/view.js';
 
-interface Ends {
-  readonly source: ClusterNode;
-  readonly target: ClusterNode;
-}
-
-function successorsOf({ all }: ClusterView, { source, target }: Ends): ClusterNode[] {
-  if (source.replicas.size === 0) return [];
+function successorsOf({ all }: ClusterView, target: ClusterNode): ClusterNode[] {
   return all.filter((node) => {
     const head = node.master ?? node;
     const isInShard = head === target || (head.isInShardOf(target) && !head.isVoter);
@@ -24,9 +19,9 @@ function successorsOf({ all }: ClusterView, { source, target }: Ends): ClusterNo
   });
 }
 
-/** @returns why the target cannot import from the source now, if so */
-export function importRefusal(view: ClusterView, ends: Ends): string | undefined {
-  const down = successorsOf(view, ends).find((node) => node.is(NodeFlag.Fail));
+/** @returns why the target cannot import now, if so */
+export function importRefusal(view: ClusterView, target: ClusterNode): string | undefined {
+  const down = successorsOf(view, target).find((node) => node.is(NodeFlag.Fail));
   return (
     down &&
     `Node ${down.id} of the target's shard is down, and could later be elected without the ` +
@@ -37,7 +32,7 @@ export function importRefusal(view: ClusterView, ends: Ends): string | undefined
 /** Whether all replicas that need it have acknowledged the replication offset. */
 export function isReplicated(
   view: ClusterView,
-  ends: Ends,
+  target: ClusterNode,
   replicas: readonly ReplicaFacts[],
   offset: number,
 ): boolean {
@@ -45,7 +40,7 @@ export function isReplicated(
   if (online.some((replica) => replica.ackedOffset < offset && !hasFailed(view, replica)))
     return false;
   const ids = online.filter(({ ackedOffset }) => ackedOffset >= offset).map(({ nodeId }) => nodeId);
-  const unnamed = successorsOf(view, ends).filter(({ id }) => !ids.includes(id));
+  const unnamed = successorsOf(view, target).filter(({ id }) => !ids.includes(id));
   // Only those of respd and Valkey 9 announce their IDs. The others can only be counted.
   return unnamed.length <= ids.filter((id) => id === '').length;
 }
