@@ -86,6 +86,12 @@ export class WholeServer {
     this.exitCode = undefined;
     const server = this.makeServer();
     this.server = server;
+    const stop = server.stop.bind(server);
+    server.stop = (code) => {
+      const stopped = stop(code);
+      // If the power has failed during the shutdown, its remaining steps fail on the closed files.
+      return host.isUp ? stopped : stopped.catch(() => {});
+    };
     this.onMade();
     network.listen(host, SERVER_PORT, (socket) => server.attach(socket, peerOf(socket)));
     const { cluster } = server;
