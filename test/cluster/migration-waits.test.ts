@@ -63,13 +63,46 @@ test('it is refused until a former master has returned', async () => {
 });
 
 test('it is refused also if the source has no replicas, since its keys may have had some', async () => {
-  const { master, migrate, pass, replica } = await start(4);
+  const { ask, master, migrate, pass, replica, servers, source } = await start(6);
+  await ask(servers[4], `CLUSTER REPLICATE ${servers[2].view.myself.id}`);
+  await pass(3);
+  expect(source.view.myself.replicas.size).toBe(0);
   replica.host.sleeps(10_000);
   expect(await migrate(6)).toMatch(REFUSED);
   expect(await migrate(0)).toMatch(/^ReplyError.*is down/);
   await pass(8);
   expect(await migrate(1)).toContain('success');
   expect([master.text('c'), replica.text('c')]).toEqual(['1', '1']);
+});
+
+test.each(['is syncing', 'has been stopped'])(
+  'a cluster without replicas scales in while a drained master %s',
+  async (state) => {
+    const { ask, master, migrate, pass, servers } = await start(3, {
+      'cluster-allow-replica-migration': true,
+      'repl-diskless-sync-delay': 30,
+    });
+    const drained = servers[2];
+    await ask(master, 'CLUSTER MIGRATION IMPORT 10922 16383');
+    await pass(2);
+    expect(drained.view.myself.master?.id).toBe(master.view.myself.id);
+    if (state === 'has been stopped') {
+      drained.dies(false);
+      await pass(6);
+    }
+    expect(await migrate(1)).toContain('success');
+    expect(master.text('c')).toBe('1');
+  },
+);
+
+test('it is refused if the only other replica has replaced the source', async () => {
+  const { ask, master, other, pass, replica, servers } = await start(5);
+  other.dies(false);
+  await pass(8);
+  expect(servers[4].view.myself.isMaster).toBe(true);
+  replica.dies(false);
+  await pass(6);
+  expect(await ask(master, `CLUSTER MIGRATION IMPORT ${SLOT} ${SLOT}`)).toMatch(REFUSED);
 });
 
 test('a replica that is down does not matter if it is never elected', async () => {

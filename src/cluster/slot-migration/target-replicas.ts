@@ -5,6 +5,9 @@
  * has no replicas, because it may have got the keys by a failover or an earlier migration. So every node that could
  * succeed the target needs them: its replicas, and a former master of its shard together with the replicas that
  * still follow that one.
+ *
+ * A cluster that runs without replicas is exempt: WAIT confirms nothing there, and the target's replicas are usually
+ * masters that it has just drained. Only those that are online are awaited.
  */
 import type { ReplicaFacts } from '../../server/api/replication/replicas.js';
 import { NodeFlag } from '../bus/packet.js';
@@ -12,11 +15,18 @@ import type { ClusterNode } from '../state/cluster-node.js';
 import type { ClusterView } from '../state/view.js';
 
 function successorsOf({ all }: ClusterView, target: ClusterNode): ClusterNode[] {
-  return all.filter((node) => {
+  const isInShard = (node: ClusterNode) => {
     const head = node.master ?? node;
-    const isInShard = head === target || (head.isInShardOf(target) && !head.isVoter);
-    return isInShard && node !== target && !node.is(NodeFlag.NoFailover);
-  });
+    return head === target || (head.isInShardOf(target) && !head.isVoter);
+  };
+  if (!includesReplica(all.filter((node) => !isInShard(node)))) return [];
+  return all.filter((node) => isInShard(node) && node !== target && !node.is(NodeFlag.NoFailover));
+}
+
+/** A master that was replaced while it was down counts, and shows only by its shard ID. */
+function includesReplica(nodes: readonly ClusterNode[]): boolean {
+  const shards = new Set(nodes.map(({ shardId }) => shardId));
+  return shards.size < nodes.length || nodes.some(({ master }) => master !== undefined);
 }
 
 /** @returns why the target cannot import now, if so */
