@@ -75,6 +75,16 @@ describe('the shell commands of the manual', () => {
     expect(run('head -c 6 /var/lib/respd/appendonlydir/*.incr.aof')).toBe('#REPL:');
     expect(() => block('point in time')).toThrow();
     expect(run('systemctl start respd; respd cli MGET a b')).toBe('1\n2\n');
+    run('cp /var/lib/respd/appendonlydir/*.base.rdb /backup/chosen.rdb');
+    run(blocksOf('production').get('restore')!);
+    expect(run('respd cli KEYS "*"')).toBe('a\n');
+  });
+
+  test('do not pass for a recovery if the AOF has no timestamps', () => {
+    machine.configure('appendonly yes');
+    run('systemctl start respd; respd cli SET a 1');
+    expect(() => block('point in time')).toThrow();
+    expect(run('systemctl start respd; respd cli GET a')).toBe('1\n');
   });
 
   test.each(['yes', 'no'])('undo two flushes, with appendonly %s', (appendonly) => {
