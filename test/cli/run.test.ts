@@ -65,10 +65,6 @@ test('a data file that is added later causes a warning, unless it has no data', 
   await cli(cwd, '--dir e', 'SET own 0');
   for (const option of [' --data-file-runs always', ''])
     expect(await cli(cwd, `--dir e --data-file seed${option}`, 'GET a')).toBe('1\n');
-  await cli(cwd, '--dir f', 'SET own 0', 'SAVE');
-  expect(await cli(cwd, '--dir f --data-file seed', 'GET own')).toMatch(
-    /^respd: seed is skipped, because .* has none of its keys.*\n0\n$/,
-  );
 });
 
 test('a signal to all processes ends a shared server without an alarm', async () => {

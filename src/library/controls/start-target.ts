@@ -145,10 +145,10 @@ async function startStored(
   const { hasAof, hasRdb, options } = stored;
   if (hasData(options) && (hasAof || hasRdb)) {
     if (plan.dataFileRuns === 'always') return startAlways(options, context);
-    const server = await startServer(options, context, UNSAVED);
     if (!hasAof && isOn(options.appendonly) && plan.dataFileRuns === undefined)
       stored.warnings.push(NOT_SEEDED);
-    else if (await lacksSeed(server, options))
+    const server = await startServer(options, context, UNSAVED);
+    if (!hasRdb && (await lacksSeed(server, options)))
       stored.warnings.push(
         `${options.dataFile} is skipped, because ${options.dir} is not new, and has none of its keys. ${APPLY_SEED}`,
       );
