@@ -82,6 +82,7 @@ export const EXCEPTIONS: Record<string, Record<string, string>> = {
       OTHER_NAME,
   },
   '0.8.0': BEFORE_0_9,
+  '0.9.0': SPIES,
 };
 
 /** These files of test/package are not run. They measure or install the package, and use no interface. */
