@@ -63,7 +63,7 @@ Tools:
   --export FILE       write the keys of a database, or those of --pattern GLOB, to a data file
   --import FILE       load such a file; --replace overwrites existing keys
   --delete            delete the keys of --pattern GLOB, after showing their number and asking
-  --yes               do not ask before --delete, or before --export replaces a file
+  --yes               do not ask before --delete
   --cluster help      list the cluster management commands
 
 ${status}

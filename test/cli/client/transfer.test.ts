@@ -105,17 +105,17 @@ test('covers a whole cluster, or fails', async () => {
   expect(await cli(a.server, '--export -')).toMatchObject(failure(b.address));
 });
 
-test('on a terminal, an export asks before it replaces a file that is not empty', async () => {
-  const server = await opened.server();
-  const file = oldFile();
-  const onTerminal = (line: string, input: string) =>
-    ownCli(cliArgs(`-p ${server.port} --export ${line}`), { input, isTTY: true }, 'respd cli');
-  expect(await onTerminal(file, '\n')).toMatchObject(failure('use --import'));
-  expect(readFileSync(file, 'utf8')).toBe('old');
-  expect((await onTerminal(file, 'y\n')).err).toMatch(/Replace it.*Exported 0 keys/s);
-  for (const line of [`${file} --yes`, `${file}.new`])
-    expect((await onTerminal(line, '')).err).toBe('Exported 0 keys from database 0.\n');
-});
+test.each(['', ' --yes'])(
+  'on a terminal, `--export FILE%s` replaces the file without a question',
+  async (option) => {
+    const server = await opened.server({ data: { a: 1 } });
+    const file = oldFile();
+    const args = cliArgs(`-p ${server.port} --export ${file}${option}`);
+    const { err } = await ownCli(args, { input: 'n\n', isTTY: true }, 'respd cli');
+    expect(err).toContain('Exported 1 key from database 0.');
+    expect(readFileSync(file, 'utf8')).toContain('RESTORE');
+  },
+);
 
 test('an export says that only the last pattern counts', async () => {
   const server = await opened.server({ data: { a: 1, b: 2 } });

@@ -1,11 +1,12 @@
 /** `--delete`. One scan counts the matching keys, and after the question a second one deletes them. */
+import { addAbortSignal } from 'node:stream';
 import { type Argument, CommandError, optional } from '../../../server/network/link.js';
 import { quoteBytes } from '../../../text/quote.js';
 import { SCAN_COUNT, type Source, slotOwners, slotsMoved } from '../../../transfer/sources.js';
 import { UsageError } from '../../usage-error.js';
-import { pause } from '../stdio.js';
+import { inputLines, pause } from '../stdio.js';
 import { patternOf } from '../tools/scan.js';
-import { canAsk, confirm, keyList, keys, type Transfer } from './transfer.js';
+import { keyList, keys, type Transfer } from './transfer.js';
 
 const MAX_EXAMPLES = 10;
 
@@ -29,6 +30,19 @@ export async function runDelete(transfer: Transfer): Promise<number> {
     }
   }
   return deleteMatches(transfer, sources, pattern);
+}
+
+/** Whether someone would see a question, and could answer it. */
+function canAsk({ stdio }: Transfer): boolean {
+  return stdio.stdin.isTTY === true && stdio.stderr.isTTY === true;
+}
+
+async function confirm({ bar, signal, stdio }: Transfer, question: string): Promise<boolean> {
+  bar.clear();
+  stdio.stderr.write(`${question} [y/N] `);
+  addAbortSignal(signal, stdio.stdin);
+  for await (const answer of inputLines(stdio)) return /^y(es)?$/i.test(answer.trim());
+  return false;
 }
 
 /** @returns their number, in which SCAN may have counted a key twice */

@@ -6,12 +6,11 @@ import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { openNewFile } from '../../../persistence/new-file.js';
 import { optional } from '../../../server/network/link.js';
-import { humanBytes } from '../../../text/memory-units.js';
 import { quoteBytes } from '../../../text/quote.js';
 import { exportKeys } from '../../../transfer/export-keys.js';
 import type { Source } from '../../../transfer/sources.js';
 import { patternOf } from '../tools/scan.js';
-import { canAsk, confirm, keys, type Transfer } from './transfer.js';
+import { keys, type Transfer } from './transfer.js';
 
 export async function runExport(transfer: Transfer): Promise<number> {
   const { bar, options, say, servers, signal, stdio } = transfer;
@@ -19,10 +18,6 @@ export async function runExport(transfer: Transfer): Promise<number> {
     say(
       `Warning: only the last pattern counts, which is ${quoteBytes(Buffer.from(options.pattern!))}.`,
     );
-  if (!(await mayReplaceFile(transfer))) {
-    say('Nothing was exported. To load a file into the server, use --import.');
-    return 1;
-  }
   const sources = await servers.sources();
   const others = (await usedDatabases(sources)).filter((db) => db !== options.db);
   let total = 0;
@@ -50,18 +45,6 @@ export async function runExport(transfer: Transfer): Promise<number> {
   if (others.length > 0)
     say(`Other databases with keys: ${others.join(', ')}. Choose one with -n.`);
   return 0;
-}
-
-/** `--export` is easily typed in place of `--import`. */
-async function mayReplaceFile(transfer: Transfer): Promise<boolean> {
-  const { isConfirmed, transferFile: path } = transfer.options;
-  if (isConfirmed || path === '-' || !canAsk(transfer)) return true;
-  const stats = statSync(path, { throwIfNoEntry: false });
-  if (!stats?.isFile() || stats.size === 0) return true;
-  return confirm(
-    transfer,
-    `${path} exists, and has ${humanBytes(stats.size)}. Replace it with the server's keys?`,
-  );
 }
 
 async function usedDatabases(sources: readonly Source[]): Promise<number[]> {

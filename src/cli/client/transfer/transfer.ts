@@ -1,7 +1,5 @@
-/** What `--export`, `--import` and `--delete` share: their context, their questions and their reports. */
-import { addAbortSignal } from 'node:stream';
+/** What `--export`, `--import` and `--delete` share: their context and their reports. */
 import type { ProgressBar } from '../../../text/progress-bar.js';
-import { inputLines } from '../stdio.js';
 import type { ToolContext } from '../tools/tool.js';
 import type { Servers } from './servers.js';
 
@@ -10,22 +8,6 @@ export interface Transfer extends ToolContext {
   readonly signal: AbortSignal;
   readonly bar: ProgressBar;
   say(line: string): void;
-}
-
-/** Whether someone would see a question, and could answer it. */
-export function canAsk({ stdio }: Transfer): boolean {
-  return stdio.stdin.isTTY === true && stdio.stderr.isTTY === true;
-}
-
-export async function confirm(
-  { bar, signal, stdio }: Transfer,
-  question: string,
-): Promise<boolean> {
-  bar.clear();
-  stdio.stderr.write(`${question} [y/N] `);
-  addAbortSignal(signal, stdio.stdin);
-  for await (const answer of inputLines(stdio)) return /^y(es)?$/i.test(answer.trim());
-  return false;
 }
 
 export function keys(count: number): string {
