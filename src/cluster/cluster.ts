@@ -213,6 +213,7 @@ export class Cluster implements ClusterApi, ServerPart {
     this.timer = clock.setTimer(() => this.tick(), TICK_MS, 'tick');
     if (!cron.paused) {
       this.bus.checkLimits();
+      this.role.noteData();
       this.state.tick(this.nowMs);
       this.role.noteShard(this.state.view.myself);
       this.moves.tick();

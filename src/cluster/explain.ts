@@ -23,6 +23,8 @@ import {
 import type { SlotMoves } from './slot-migration/slot-moves.js';
 import type { ClusterNode } from './state/cluster-node.js';
 import type { ClusterState } from './state/cluster-state.js';
+import { isHeldByImport } from './state/election.js';
+import { MISSED_IMPORT } from './state/last-import.js';
 import { hasSlot, isSameMap, toSlots } from './state/slot-map.js';
 import { slotsIn } from './state/slot-table.js';
 import type { ClusterView } from './state/view.js';
@@ -72,6 +74,8 @@ export class Explainer {
         "Check the disk and the directory's permissions.",
       ]);
     }
+    const isMasterDown = this.view.myself.master?.isWorking === false;
+    if (isMasterDown && isHeldByImport(this.view)) yield* ofKind('import-missed', MISSED_IMPORT);
     yield* ofKind('slots-uncovered', coverageProblem(members));
   }
 

@@ -8,7 +8,7 @@ import type { MasterAddress } from '../server/api/replication/replication.js';
 import { ID_LENGTH } from './bus/packet.js';
 import type { ClusterParts } from './parts.js';
 import type { ClusterNode } from './state/cluster-node.js';
-import type { ServerFacts } from './state/outside.js';
+import type { DataPosition, ServerFacts } from './state/outside.js';
 
 const DATE_TOLERANCE_MS = 100;
 
@@ -22,6 +22,8 @@ export class NodeRole implements ServerFacts {
   private seenBeforeMs: number | undefined = undefined;
   /** ID of the shard that the data set came from. */
   private dataShard = '';
+  /** The master's config epoch when data last arrived, and the link count and offset at that time. */
+  private lastData: { masterEpoch: number; links: number; offset: number } | undefined = undefined;
   /** Unix time minus monotonic time. */
   private dateOffsetMs = 0;
 
@@ -47,9 +49,27 @@ export class NodeRole implements ServerFacts {
     if (myself.isMaster || this.seenSinceFollowedMs !== undefined) this.dataShard = myself.shardId;
   }
 
+  /**
+   * Notes the master's epoch if a link has come up, or has brought data and is still open. An open link
+   * alone proves nothing during a partition, and the last data of a closed one may have been delayed.
+   */
+  noteData(): void {
+    const { applier, history, link } = this.parts.replication;
+    const { lastData, master } = this;
+    if (master === undefined || this.seenSinceFollowedMs === undefined) return;
+    const isFlowing = applier.master !== undefined && history.offset !== lastData?.offset;
+    if (link.upCount === lastData?.links && !isFlowing) return;
+    this.lastData = {
+      masterEpoch: master.configEpoch,
+      links: link.upCount,
+      offset: history.offset,
+    };
+  }
+
   /** @param master undefined to become a master */
   follow(master: ClusterNode | undefined): void {
     const { replication, scripting } = this.parts;
+    this.noteData();
     this.seenBeforeMs = master?.shardId === this.dataShard ? this.masterSeenMs : undefined;
     const isSameMaster = master === this.master;
     this.setMaster(master);
@@ -102,6 +122,16 @@ export class NodeRole implements ServerFacts {
     const { replication } = this.parts;
     if (!replication.isReplica) return replication.offset;
     return this.hasMastersData ? (replication.position?.offset ?? 0) : 0;
+  }
+
+  get data(): DataPosition {
+    const { history, offset } = this.parts.replication;
+    return {
+      id: history.id,
+      previousId: history.id2,
+      offset,
+      masterEpoch: this.lastData?.masterEpoch,
+    };
   }
 
   get hasMastersData(): boolean {

@@ -4,7 +4,11 @@
  * and Valkey. Redis: `clusterLoadConfig`, `clusterSaveConfig`.
  *
  *     <id> 10.0.0.1:6379@16379,host.example,tls-port=0,shard-id=<id> myself,master - 0 0 3 connected 0-5460
+ *     vars lastImport 1,<id>,3,<history>,52110
  *     vars currentEpoch 6 lastVoteEpoch 4
+ *
+ * `lastImport` is respd's own variable, which other servers ignore. It has a version, a master's
+ * ID, and the epoch, history and offset of that master's last import (state/last-import.ts).
  *
  * Parsing is all or nothing: a node that started with part of its state could vote twice, or claim
  * another node's slots.
@@ -14,9 +18,17 @@ import { SLOT_COUNT } from '../keyspace/key-slot.js';
 import { BUS_PORT_OFFSET } from '../server/api/cluster/cluster.js';
 import type { SlotRange } from '../server/api/cluster/slot-moves.js';
 import { ownString } from '../text/own-string.js';
-import { type ClientAddress, ID_LENGTH, NodeFlag, printableName } from './bus/packet.js';
+import {
+  type ClientAddress,
+  HISTORY_DIGITS,
+  ID_LENGTH,
+  type LastImport,
+  NodeFlag,
+  printableName,
+} from './bus/packet.js';
 import { FLAG_NAMES, nodeFacts, nodeLine } from './node-line.js';
 import { ClusterNode } from './state/cluster-node.js';
+import { noteImport } from './state/last-import.js';
 import { Roles } from './state/roles.js';
 import type { ClusterView } from './state/view.js';
 
@@ -29,6 +41,8 @@ const FLAGS = new Map([...FLAG_NAMES, ['noflags', 0] as const]);
 const ID = new RegExp(`^[a-z0-9]{${ID_LENGTH}}$`);
 const SLOTS = /^(\d+)(?:-(\d+))?$/;
 const OPEN_SLOT = /^\[(\d+)-([<>])-([a-z0-9]+)\]$/;
+const IMPORT_VERSION = '1';
+const HISTORY = new RegExp(`^[0-9a-f]{${HISTORY_DIGITS}}$`);
 
 /** A malformed nodes.conf. The message names the line. */
 export class NodesFileError extends Error {}
@@ -42,6 +56,10 @@ export function writeNodes(view: ClusterView): string {
     // Save only claimed slots. After a restart, disclaimed ones would count as claimed again, under
     // the newest epoch.
     text += `${nodeLine(view, node, addressField(view, node), view.slots.claimedRangesOf(node))}\n`;
+  }
+  for (const { id, lastImport } of view.nodes.values()) {
+    const { epoch, history, offset } = lastImport;
+    if (epoch > 0) text += `vars lastImport ${[IMPORT_VERSION, id, epoch, history, offset]}\n`;
   }
   return `${text}vars currentEpoch ${view.currentEpoch} lastVoteEpoch ${view.lastVoteEpoch}\n`;
 }
@@ -92,6 +110,7 @@ interface Address {
 export function readNodes(text: string, view: ClusterView): void {
   const records = new Map<string, NodeRecord>();
   const epochs = { currentEpoch: 0, lastVoteEpoch: 0 };
+  const imports = new Map<string, LastImport>();
   text.split('\n').forEach((line, i) => {
     const words = line
       .split(/[ \t\r]+/)
@@ -99,7 +118,8 @@ export function readNodes(text: string, view: ClusterView): void {
       .map(ownString);
     if (words.length === 0) return;
     try {
-      if (words[0] === 'vars') readEpochs(words, epochs);
+      if (words[0] === 'vars' && words[1] === 'lastImport') readImport(words[2] ?? '', imports);
+      else if (words[0] === 'vars') readEpochs(words, epochs);
       else {
         const record = readNode(words, view.settings.usesTls);
         if (records.has(record.id)) throw new NodesFileError(`duplicate node ${record.id}`);
@@ -115,6 +135,10 @@ export function readNodes(text: string, view: ClusterView): void {
     throw new NodesFileError(`${mine.length === 0 ? 'no' : 'more than one'} node is 'myself'`);
   }
   apply([...records.values()], view);
+  for (const [id, lastImport] of imports) {
+    const node = view.nodes.get(id);
+    if (node !== undefined) noteImport(view, node, lastImport, 'own');
+  }
   const greatest = Math.max(...Array.from(view.nodes.values(), ({ configEpoch }) => configEpoch));
   view.currentEpoch = Math.max(epochs.currentEpoch, epochs.lastVoteEpoch, greatest);
   view.lastVoteEpoch = epochs.lastVoteEpoch;
@@ -126,6 +150,18 @@ function readEpochs(words: readonly string[], epochs: Record<string, number>): v
     const name = words[i]!;
     if (Object.hasOwn(epochs, name)) epochs[name] = epochNumber(words[i + 1], name);
   }
+}
+
+/** A later version is ignored, like an unknown variable. */
+function readImport(text: string, imports: Map<string, LastImport>): void {
+  const [version, id = '', epoch, history = '', offset] = text.split(',');
+  if (version !== IMPORT_VERSION) return;
+  if (!HISTORY.test(history)) throw new NodesFileError(`invalid lastImport '${text}'`);
+  imports.set(nodeId(id), {
+    epoch: epochNumber(epoch, 'epoch'),
+    history,
+    offset: number(offset, 'offset'),
+  });
 }
 
 function readNode(words: readonly string[], usesTls: boolean): NodeRecord {

@@ -4,7 +4,6 @@ import { cluster } from '../replication/simulated.js';
 
 /** The slot of the key `c`, which the second master has. */
 const SLOT = 7365;
-const REFUSED = /is down.*CLUSTER FORGET/;
 
 /** The first master is the target. With 7 nodes, it has two replicas and the source has one. */
 async function start(size = 7, directives = {}) {
@@ -27,20 +26,18 @@ async function start(size = 7, directives = {}) {
   return { ...rig, migrate, outcome, source };
 }
 
-test.each(['dies', 'freezes'])('it is refused if one of two replicas %s', async (how) => {
-  const { ask, master, migrate, replica, servers } = await start();
-  if (how === 'dies') replica.dies(false);
-  else replica.host.sleeps(60_000);
-  expect(await migrate(6)).toMatch(REFUSED);
-  expect(await migrate(0)).toMatch(/^ReplyError.*is down/);
-  expect(await ask(master, `CLUSTER MIGRATION IMPORT ${SLOT} ${SLOT}`)).toMatch(
-    /^ReplyError.*is down/,
-  );
-  for (const server of servers)
-    if (server !== replica) await ask(server, `CLUSTER FORGET ${replica.view.myself.id}`);
-  // A frozen replica that has been forgotten is awaited until its connection times out.
-  expect(await migrate(how === 'dies' ? 1 : 55)).toContain('success');
-});
+test.each(['dies', 'freezes'])(
+  'it waits for a replica that %s only until that is marked as failing',
+  async (how) => {
+    const { master, migrate, outcome, pass, replica, servers } = await start();
+    if (how === 'dies') replica.dies(false);
+    else replica.host.sleeps(60_000);
+    expect(await migrate(0.5)).toContain('replicating');
+    await pass(6);
+    expect(outcome()).toContain('success');
+    expect([master.text('c'), servers[6].text('c')]).toEqual(['1', '1']);
+  },
+);
 
 test('a requested import that the target refuses ends there with the reason', async () => {
   const { ask, master, pass } = await start();
@@ -52,27 +49,35 @@ test('a requested import that the target refuses ends there with the reason', as
   ]);
 });
 
-test('it is refused until a former master has returned', async () => {
-  const { master, migrate, pass, replica } = await start(6);
-  master.host.sleeps(10_000);
-  await pass(6);
-  expect(await migrate(0, replica)).toMatch(REFUSED);
-  await pass(8);
-  expect(await migrate(1, replica)).toContain('success');
-  expect(master.text('c')).toBe('1');
-});
+test.each(['MIGRATESLOTS', 'MIGRATION IMPORT'])(
+  '%s completes after a failover, while the former master is down',
+  async (command) => {
+    const { ask, master, migrate, pass, replica } = await start(6);
+    master.dies(false);
+    await pass(6);
+    if (command === 'MIGRATESLOTS') await migrate(0, replica);
+    else await ask(replica, `CLUSTER MIGRATION IMPORT ${SLOT} ${SLOT}`);
+    await pass(1);
+    expect(await ask(replica, 'GET c')).toBe('1');
+    master.start();
+    await pass(4);
+    expect(master.text('c')).toBe('1');
+  },
+);
 
-test('it is refused also if the source has no replicas, since its keys may have had some', async () => {
-  const { ask, master, migrate, pass, replica, servers, source } = await start(6);
-  await ask(servers[4], `CLUSTER REPLICATE ${servers[2].view.myself.id}`);
-  await pass(3);
-  expect(source.view.myself.replicas.size).toBe(0);
-  replica.host.sleeps(10_000);
-  expect(await migrate(6)).toMatch(REFUSED);
-  expect(await migrate(0)).toMatch(/^ReplyError.*is down/);
+test('it waits for a target that has started empty, until that has heard from a replica', async () => {
+  const { master, migrate, outcome, pass, replica, restart, source } = await start(6);
+  replica.host.sleeps(12_000);
+  await pass(4);
+  await restart(master);
+  expect(await migrate(2)).toContain('replicating');
   await pass(8);
-  expect(await migrate(1)).toContain('success');
-  expect([master.text('c'), replica.text('c')]).toEqual(['1', '1']);
+  expect(outcome()).toContain('failed');
+  expect([source.text('c'), replica.view.myself.isMaster, replica.text('b')]).toEqual([
+    '1',
+    true,
+    'kept',
+  ]);
 });
 
 test.each(['is syncing', 'has been stopped'])(
@@ -95,14 +100,17 @@ test.each(['is syncing', 'has been stopped'])(
   },
 );
 
-test('it is refused if the only other replica has replaced the source', async () => {
-  const { ask, master, other, pass, replica, servers } = await start(5);
-  other.dies(false);
-  await pass(8);
-  expect(servers[4].view.myself.isMaster).toBe(true);
-  replica.dies(false);
-  await pass(6);
-  expect(await ask(master, `CLUSTER MIGRATION IMPORT ${SLOT} ${SLOT}`)).toMatch(REFUSED);
+test('a master that is drained during a migration to the same target does not delay it', async () => {
+  const { ask, master, migrate, outcome, pass, replica, servers } = await start(6, {
+    'cluster-allow-replica-migration': true,
+  });
+  await ask(master, 'CONFIG SET repl-diskless-sync-delay 30');
+  await ask(replica, 'CLIENT PAUSE 3000 WRITE');
+  await ask(master, 'CLUSTER MIGRATION IMPORT 10922 16383');
+  expect(await migrate(0)).toContain('replicating');
+  await pass(4);
+  expect(servers[2].view.myself.master?.id).toBe(master.view.myself.id);
+  expect(outcome()).toContain('success');
 });
 
 test('a replica that is down does not matter if it is never elected', async () => {

@@ -22,6 +22,15 @@ const read = (text: string) => {
 };
 
 describe('nodes.conf', () => {
+  it("keeps a master's last import, skips a later version, and names a damaged line", () => {
+    const line = `vars lastImport 1,${A},2,0123456789abcd,52110\n`;
+    const view = read(line + FILE);
+    expect(view.myself.lastImport).toEqual({ epoch: 2, history: '0123456789abcd', offset: 52110 });
+    expect(writeNodes(view)).toContain(line);
+    expect(writeNodes(read(`vars lastImport 2,other\n${FILE}`))).not.toContain('lastImport');
+    expect(() => read(line.replace('52110', '5x') + FILE)).toThrow("line 1: offset '5x'");
+  });
+
   it('is read as Redis 7.2 writes it', () => {
     const view = read(FILE);
     expect(view.myself.id).toBe(A);

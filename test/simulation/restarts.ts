@@ -19,7 +19,11 @@ export class Restarts {
   readonly counts = { emptyMasters: 0, emptyReplicas: 0 };
   private readonly restarting = new Set<WholeServer>();
 
-  constructor(private readonly shards: readonly (readonly WholeServer[])[]) {
+  /** @param mustKeepData whether a server may have the only copy of some keys, for another reason than a restart */
+  constructor(
+    private readonly shards: readonly (readonly WholeServer[])[],
+    private readonly mustKeepData: (server: WholeServer) => boolean = () => false,
+  ) {
     for (const { directives } of shards.flat())
       Object.assign(directives, { 'replica-refuse-empty-master': 'history' });
     shards[0][0].host.world.checks.push(() => this.look());
@@ -37,6 +41,7 @@ export class Restarts {
 
   /** Like `stop`, and deletes its data files. */
   wipe(server: WholeServer, isPowerFailure: boolean): boolean {
+    if (this.mustKeepData(server)) return false;
     if (this.restarting.has(server)) server.dies(isPowerFailure);
     else if (!this.stop(server, isPowerFailure)) return false;
     const { disk, host } = server;

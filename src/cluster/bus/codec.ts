@@ -15,7 +15,9 @@ import {
   type Extensions,
   type GossipEntry,
   type Header,
+  HISTORY_DIGITS,
   ID_LENGTH,
+  type LastImport,
   MessageFlag,
   NO_CLIENT_ADDRESS,
   type OpenSlots,
@@ -29,6 +31,8 @@ import {
 const SIGNATURE = 0x52436d62; // RCmb
 const RESPD_MARK = 0x72737064; // rspd
 const VERSION = 1;
+/** Earlier releases leave zeros in the field `lastImport`. */
+const IMPORT_VERSION = 1;
 const SLOT_BYTES = SLOT_COUNT / 8;
 const IP_LENGTH = 46;
 /** Byte offsets of the header fields. */
@@ -46,6 +50,10 @@ const At = {
   master: 2128,
   ip: 2168,
   extensionCount: 2214,
+  importVersion: 2216,
+  importHistory: 2217,
+  importEpoch: 2224,
+  importOffset: 2232,
   mark: 2240,
   otherPort: 2246,
   busPort: 2248,
@@ -124,8 +132,16 @@ function writeHeader(header: Header, buf: Buffer): void {
   buf.writeUInt16BE(header.busPort, At.busPort);
   buf.writeUInt16BE(header.flags, At.flags);
   if (header.isRespd) buf.writeUInt32BE(RESPD_MARK, At.mark);
+  if (header.lastImport !== undefined) writeImport(header.lastImport, buf);
   buf[At.state] = header.isClusterOk ? 0 : 1;
   buf[At.messageFlags] = header.messageFlags;
+}
+
+function writeImport({ epoch, history, offset }: LastImport, buf: Buffer): void {
+  buf[At.importVersion] = IMPORT_VERSION;
+  buf.write(history, At.importHistory, HISTORY_DIGITS / 2, 'hex');
+  writeNumber(epoch, buf, At.importEpoch);
+  writeNumber(offset, buf, At.importOffset);
 }
 
 /** What follows the header and the gossip. */
@@ -245,6 +261,7 @@ function readHeader(buf: Buffer): Header | undefined {
   if (!ID.test(sender) || (master !== '' && !ID.test(master))) return undefined;
   const ip = readIp(buf, At.ip);
   if (ip === undefined || currentEpoch === undefined || configEpoch === undefined) return undefined;
+  const isRespd = buf.readUInt32BE(At.mark) === RESPD_MARK;
   return {
     sender,
     currentEpoch,
@@ -258,10 +275,19 @@ function readHeader(buf: Buffer): Header | undefined {
     otherPort: buf.readUInt16BE(At.otherPort),
     busPort: buf.readUInt16BE(At.busPort),
     flags: buf.readUInt16BE(At.flags),
-    isRespd: buf.readUInt32BE(At.mark) === RESPD_MARK,
+    isRespd,
+    lastImport: isRespd ? readImport(buf) : undefined,
     isClusterOk: buf[At.state] === 0,
     messageFlags: buf[At.messageFlags]!,
   };
+}
+
+function readImport(buf: Buffer): LastImport | undefined {
+  if (buf[At.importVersion] !== IMPORT_VERSION) return undefined;
+  const epoch = readNumber(buf, At.importEpoch);
+  const offset = readNumber(buf, At.importOffset);
+  if (epoch === undefined || offset === undefined) return undefined;
+  return { epoch, history: buf.toString('hex', At.importHistory, At.importEpoch), offset };
 }
 
 function readPacket(type: PacketType, header: Header, buf: Buffer): Packet | undefined {

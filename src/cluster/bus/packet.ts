@@ -56,6 +56,19 @@ export const MessageFlag = {
   Extensions: 4,
 } as const;
 
+/** respd only: where a shard's last atomic slot import ends (../state/last-import.ts). */
+export interface LastImport {
+  /** The config epoch under which the slots were claimed. */
+  readonly epoch: number;
+  /** The first HISTORY_DIGITS of the target's replication ID at the time. */
+  readonly history: string;
+  /** A replica with that ID has all imported keys from this replication offset on. */
+  readonly offset: number;
+}
+
+export const HISTORY_DIGITS = 14;
+export const NO_IMPORT: LastImport = { epoch: 0, history: '0'.repeat(HISTORY_DIGITS), offset: 0 };
+
 /** The header of every packet: the sender's description of itself. */
 export interface Header {
   readonly sender: string;
@@ -83,6 +96,11 @@ export interface Header {
    * Whether the packet carries respd's marker, in reserved bytes that Redis zeroes and never reads.
    */
   readonly isRespd: boolean;
+  /**
+   * The last import of the sender's shard, or in an UPDATE of the node that it is about. Undefined
+   * if the sender is not respd 0.10.0 or later.
+   */
+  readonly lastImport?: LastImport | undefined;
   readonly isClusterOk: boolean;
   /** Bits of MessageFlag. */
   readonly messageFlags: number;

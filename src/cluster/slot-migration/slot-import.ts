@@ -12,15 +12,19 @@ import { keySlot } from '../../keyspace/key-slot.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import { type ClientApi, ClientGate } from '../../server/api/client.js';
 import { invalidEpoch } from '../state/admin.js';
+import { historyOf } from '../state/last-import.js';
 import { beginHandover } from './handover.js';
 import { Move, type MoveParts, type MovePlan } from './move.js';
-import { importRefusal, isReplicated } from './target-replicas.js';
+import { isReplicated, replicasToAwait } from './target-replicas.js';
 
 export class SlotImport extends Move implements KeyspaceObserver {
   readonly operation = 'IMPORT';
   /** Monotonic time after which the slots must not be taken, because the source stops waiting. */
   private deadlineMs = 0;
   private readonly imported = new Set(this.slots);
+  private readonly awaited = replicasToAwait(this.plan);
+  /** Where the import ends in the replication stream, as of the source's last WAIT. */
+  private streamEnd = this.streamPosition();
   private wasModified = false;
   private isTaking = false;
   private hasTaken = false;
@@ -43,16 +47,22 @@ export class SlotImport extends Move implements KeyspaceObserver {
 
   /** Replicas may join, leave or fail meanwhile, so the condition is no fixed number. */
   awaitReplicas(): void {
-    const { client, parts, plan } = this;
+    const { awaited, client, parts } = this;
     const { view } = parts.cluster;
-    const { replicas, waits } = parts.replication;
-    waits.awaitCondition(client, {
-      isDone: () => isReplicated(view, plan.target, replicas.facts(), client.lastWriteOffset),
-      error() {
-        const refusal = importRefusal(view, plan.target);
-        return refusal && `ERR ${refusal}`;
-      },
-    });
+    const { lostData, replicas, waits } = parts.replication;
+    this.streamEnd = this.streamPosition();
+    const { offset } = this.streamEnd;
+    // A master that has started empty would yield to a replica that has kept its data, but lacks these keys.
+    const mayYield = () => lostData.mayLackData && view.myself.replicas.size > 0;
+    waits.awaitCondition(
+      client,
+      () => !mayYield() && isReplicated(view, awaited, replicas.facts(), offset),
+    );
+  }
+
+  private streamPosition(): { history: string; offset: number } {
+    const { history, offset } = this.parts.replication;
+    return { history: historyOf(history.id), offset };
   }
 
   prepare(withinMs: number): void {
@@ -76,7 +86,7 @@ export class SlotImport extends Move implements KeyspaceObserver {
       ranges: this.plan.ranges,
       rival: this.plan.source,
       aboveEpoch: sourceEpoch,
-      taker: { mayTake: () => this.mayTake(), onTaken },
+      taker: { end: this.streamEnd, mayTake: () => this.mayTake(), onTaken },
       onSettled: () => {
         if (this.slots.every((slot) => cluster.view.serves(slot))) this.end('success');
         else this.end('failed', 'Another node has claimed the slots');

@@ -25,13 +25,12 @@ import { toSlots } from '../state/slot-map.js';
 import type { ClusterView } from '../state/view.js';
 import { beginHandover } from './handover.js';
 import { ImportRequest } from './import-request.js';
-import type { Move, MoveParts, MovePlan } from './move.js';
+import type { Move, MoveParts } from './move.js';
 import { REDIS_TEXTS, type RefusalTexts, VALKEY_TEXTS } from './refusal-texts.js';
 import { SlotExport } from './slot-export.js';
 import { SlotImport } from './slot-import.js';
 import { parseSlots } from './slots-text.js';
 import { STRAYS_CHANNEL, StrayKeys } from './stray-keys.js';
-import { importRefusal } from './target-replicas.js';
 
 /** Number of finished migrations that are remembered. */
 const HISTORY_MAX = 1000;
@@ -115,11 +114,6 @@ export class SlotMoves implements SlotMovesApi {
     if (this.running.some((move) => move.operation !== operation)) this.requireNone();
   }
 
-  private requireSuccessorsUp(plan: MovePlan): void {
-    const refusal = importRefusal(this.view, plan.target);
-    if (refusal !== undefined) refuse(refusal);
-  }
-
   private firstMoving(slots: readonly number[]): number | undefined {
     const moving = new Set(this.running.flatMap((move) => move.slots));
     return slots.find((slot) => moving.has(slot) || this.strays.isUnsettled(slot));
@@ -138,7 +132,6 @@ export class SlotMoves implements SlotMovesApi {
       for (const slot of slots) ordered.add(slot);
       return { name: name ?? facts.newId(), ranges, source: myself, target: this.target(targetId) };
     });
-    for (const plan of plans) this.requireSuccessorsUp(plan);
     for (const plan of plans) {
       const move = new SlotExport(this.parts, plan);
       this.running = [move, ...this.running];
@@ -204,7 +197,6 @@ export class SlotMoves implements SlotMovesApi {
     if (moving !== undefined) refuse(`overlapping import exists for slot ${moving}`);
     const ranges = toRanges(Uint16Array.from(slots).sort());
     const plan = { name: facts.newId(), ranges, source, target: myself };
-    this.requireSuccessorsUp(plan);
     const request = new ImportRequest(this.parts, plan, 'connecting');
     this.running = [request, ...this.running];
     request.start();
@@ -235,7 +227,6 @@ export class SlotMoves implements SlotMovesApi {
       refuse('Target node does not agree about current slot ownership');
     }
     const plan = { name, ranges: toRanges(slots), source, target: myself };
-    this.requireSuccessorsUp(plan);
     // End imports whose source has just cancelled them, so that they do not block this one.
     for (const move of this.running) move.changed();
     this.dropRequest(name);

@@ -8,7 +8,7 @@ import { invariant } from '../../platform/invariant.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { SetslotAction } from '../../server/api/cluster/cluster.js';
 import { toRanges } from '../../server/api/cluster/slot-moves.js';
-import { NodeFlag } from '../bus/packet.js';
+import { NO_IMPORT, NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
 import type { Election } from './election.js';
 import type { Handshakes } from './handshakes.js';
@@ -130,6 +130,7 @@ export class Admin {
       else view.remove(node);
     }
     view.bans.clear();
+    myself.lastImport = NO_IMPORT;
     if (isHard) {
       view.currentEpoch = 0;
       view.lastVoteEpoch = 0;

@@ -10,7 +10,7 @@
  * election beats it. The node neither serves nor deletes the slots of a ballot until it is settled.
  */
 import type { SlotRange } from '../../server/api/cluster/slot-moves.js';
-import type { Header } from '../bus/packet.js';
+import type { Header, LastImport } from '../bus/packet.js';
 import type { BusLink, ClusterNode } from './cluster-node.js';
 import type { Messages } from './messages.js';
 import { Poll } from './polls.js';
@@ -30,7 +30,12 @@ export interface Proposal {
   /** Until this monotonic time, the node only waits for the rival's claim. */
   readonly fromMs?: number;
   /** For slots that the node does not own yet. If `mayTake` is false, the ballot ends. */
-  readonly taker?: { mayTake(): boolean; onTaken(): void };
+  readonly taker?: {
+    /** Where their import ends in the replication stream. */
+    readonly end: Omit<LastImport, 'epoch'>;
+    mayTake(): boolean;
+    onTaken(): void;
+  };
   /** It claims nothing, and is settled as soon as a majority has answered. */
   readonly isProbe?: boolean;
   /** Runs inside a `ClusterState` input, like the other callbacks. */
@@ -161,7 +166,10 @@ export class Ballots {
       this.reserve(ballot);
       return;
     }
-    if (!view.takeSlots(mustTake ? proposal.ranges : [], epoch)) return;
+    const isSaved = mustTake
+      ? view.takeSlots(proposal.ranges, epoch, { ...proposal.taker!.end, epoch })
+      : view.takeSlots([], epoch);
+    if (!isSaved) return;
     ballot.mustTake = false;
     if (mustTake) proposal.taker!.onTaken();
     view.log('verbose', `configEpoch set to ${epoch}, which a majority has reserved`);

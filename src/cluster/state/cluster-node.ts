@@ -1,7 +1,7 @@
 /** The local view of one cluster node (`clusterNode` in Redis), and of a link to it. */
 
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
-import { NO_CLIENT_ADDRESS, NodeFlag } from '../bus/packet.js';
+import { NO_CLIENT_ADDRESS, NO_IMPORT, NodeFlag } from '../bus/packet.js';
 
 /** A bus connection. Each pair of nodes has two, one opened by each side. */
 export interface BusLink {
@@ -38,6 +38,8 @@ export class ClusterNode {
   readonly replicas = new Set<ClusterNode>();
   /** The node's own config epoch. For a replica, `epoch` gives its master's. */
   configEpoch = 0;
+  /** Of a master: the last atomic slot import into its shard (last-import.ts). */
+  lastImport = NO_IMPORT;
   /** Replication offset, and when the node last reported it. */
   offset = 0;
   offsetMs = 0;

@@ -19,6 +19,7 @@
  * - An attempt that can no longer succeed is restarted at once (`isLost`), and one whose votes may
  *   have gone to another shard after a short wait (`isHindered`).
  * - The candidate repeats the FAIL message before it requests votes.
+ * - A replica that has missed an atomic slot import holds no election (last-import.ts).
  * - If nodes.conf cannot be saved, the election is postponed. Redis exits.
  *
  * Source: "Replica election and promotion" in the Redis Cluster specification.
@@ -29,6 +30,7 @@ import { LogThrottle } from '../../platform/log-throttle.js';
 import { type Header, NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
 import { isRankFinal, replicaRank, shardsBefore } from './election-order.js';
+import { hasMissedImport, MISSED_IMPORT } from './last-import.js';
 import type { ManualFailover } from './manual-failover.js';
 import type { Messages } from './messages.js';
 import type { Roles } from './roles.js';
@@ -71,6 +73,15 @@ export function canReplaceYielding(view: ClusterView): boolean {
   return myself.master?.isVoter === true && !settings.neverFailsOver && hasFreshData(view, true);
 }
 
+/**
+ * Whether a missed import keeps this replica from an automatic failover. A master that yields has
+ * lost the imported keys too, and a validity factor of 0 means "always fail over".
+ */
+export function isHeldByImport(view: ClusterView): boolean {
+  const { facts, settings } = view;
+  return settings.validityFactor !== 0 && !facts.isMasterYielding && hasMissedImport(view);
+}
+
 function turnsOf(rank: number, shards: number): number {
   return rank * REPLICA_TURN_MS + shards * SHARD_TURN_MS;
 }
@@ -86,8 +97,9 @@ interface Attempt {
   readonly retries: number;
   /** The election's epoch; 0 until votes are requested. */
   epoch: number;
-  /** The master's config epoch and slot count as sent in the request. */
+  /** The master's config epoch, import epoch and slot count as sent in the request. */
   masterEpoch: number;
+  importEpoch: number;
   slotCount: number;
   readonly voters: Set<ClusterNode>;
 }
@@ -140,6 +152,10 @@ export class Election {
       );
       return;
     }
+    if (!isManual && isHeldByImport(view)) {
+      this.explain(MISSED_IMPORT.join(' '));
+      return;
+    }
     if (view.facts.isHeldByScript) {
       this.explain('A script is running, and writes from the master are waiting for it.');
       return;
@@ -178,12 +194,13 @@ export class Election {
   /**
    * Whether the attempt cannot succeed: its request was stale, or another node has taken its epoch.
    */
-  private isLost({ epoch, masterEpoch, slotCount, voters }: Attempt): boolean {
+  private isLost({ epoch, importEpoch, masterEpoch, slotCount, voters }: Attempt): boolean {
     const { all, shardMaster } = this.view;
     if (epoch === 0) return false;
     // A voter has been replaced. Its vote and its successor's would count one shard twice.
     for (const voter of voters) if (!voter.isVoter) return true;
     if (shardMaster.configEpoch > masterEpoch || shardMaster.slotCount > slotCount) return true;
+    if (shardMaster.lastImport.epoch > importEpoch) return true;
     return all.some((node) => node.configEpoch === epoch);
   }
 
@@ -217,6 +234,7 @@ export class Election {
       retries,
       epoch: 0,
       masterEpoch: 0,
+      importEpoch: 0,
       slotCount: 0,
       voters: new Set(),
     };
@@ -267,6 +285,7 @@ export class Election {
     attempt.startMs = view.nowMs;
     attempt.epoch = view.currentEpoch;
     attempt.masterEpoch = shardMaster.configEpoch;
+    attempt.importEpoch = shardMaster.lastImport.epoch;
     attempt.slotCount = shardMaster.slotCount;
     view.log('warning', `Starting a failover election for epoch ${attempt.epoch}.`);
     // A master that has missed the FAIL message would refuse to vote.

@@ -76,11 +76,11 @@ export class Messages {
     this.view.outputs.send(link, { type, header: this.header() });
   }
 
-  /** Sends an UPDATE with the slots and config epoch of `owner`. */
+  /** Sends an UPDATE with the slots, config epoch and last import of `owner`. */
   update(link: BusLink, owner: ClusterNode): void {
     this.view.outputs.send(link, {
       type: 'update',
-      header: this.header(),
+      header: { ...this.header(), lastImport: owner.lastImport },
       node: owner.id,
       configEpoch: owner.configEpoch,
       slots: this.view.slots.claimedBy(owner),
@@ -125,6 +125,7 @@ export class Messages {
       busPort: announced.busPort,
       flags: myself.flags,
       isRespd: true,
+      lastImport: shardMaster.lastImport,
       isClusterOk: isUp,
       messageFlags:
         messageFlags |

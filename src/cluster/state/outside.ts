@@ -40,6 +40,16 @@ export interface ClusterOutputs {
   log(level: 'debug' | 'verbose' | 'notice' | 'warning', text: string): void;
 }
 
+/** Which replication history a data set belongs to, and how far it has got. */
+export interface DataPosition {
+  /** The replication ID, and the ID that it continues. */
+  readonly id: string;
+  readonly previousId: string;
+  readonly offset: number;
+  /** On a replica: its master's config epoch when data last arrived from it, if any has. */
+  readonly masterEpoch: number | undefined;
+}
+
 /** What the state machine reads from the server. */
 export interface ServerFacts {
   /**
@@ -47,6 +57,7 @@ export interface ServerFacts {
    * loading.
    */
   readonly offset: number;
+  readonly data?: DataPosition;
   /** Whether the data set came from this shard's master, by a sync or from disk after a restart. */
   readonly hasMastersData: boolean;
   /**

@@ -8,6 +8,7 @@ import {
   type Header,
   MessageFlag,
   NO_CLIENT_ADDRESS,
+  NO_IMPORT,
   NodeFlag,
   type Packet,
   type PingPacket,
@@ -20,6 +21,7 @@ import type { Election } from './election.js';
 import type { Failures } from './failures.js';
 import type { Gossip } from './gossip.js';
 import type { Handshakes } from './handshakes.js';
+import { noteImport } from './last-import.js';
 import type { ManualFailover } from './manual-failover.js';
 import type { MasterProbe } from './master-probe.js';
 import type { Messages } from './messages.js';
@@ -135,6 +137,9 @@ export class Receiver {
     sender.flags = (sender.flags & ~NodeFlag.NoFailover) | (header.flags & NodeFlag.NoFailover);
     if ((header.messageFlags & MessageFlag.Extensions) !== 0) sender.flags |= NodeFlag.Extensions;
     senderRole.take(sender, header);
+    const isCurrentClaim = header.master === '' && header.configEpoch === sender.configEpoch;
+    if (isCurrentClaim && type !== 'update')
+      noteImport(view, sender, header.lastImport ?? NO_IMPORT, 'own');
     // Two nodes that disagree would otherwise exchange UPDATEs without pause.
     if (type !== 'update') claims.sendUpdateIfStale(sender, header, link);
     manual.heard(sender, header);
@@ -170,6 +175,7 @@ export class Receiver {
         const owner = this.member(packet.node);
         if (owner === undefined) return;
         claims.applyRelayed(owner, packet.configEpoch, packet.slots);
+        noteImport(view, owner, packet.header.lastImport ?? NO_IMPORT, 'relayed');
         ties.heardOf(owner, packet.configEpoch, packet.slots);
         votes.polledAbout(owner, link);
         if (sender.isRespd && link.isInbound)

@@ -4,7 +4,7 @@
  */
 
 import { invariant } from '../../platform/invariant.js';
-import { NodeFlag } from '../bus/packet.js';
+import { NO_IMPORT, NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
 import { reviewOpenSlots } from './open-slots.js';
 import type { ClusterView } from './view.js';
@@ -29,6 +29,7 @@ export class Roles {
   setReplica(node: ClusterNode, master: ClusterNode | undefined): void {
     if (!node.is(NodeFlag.Replica)) {
       node.flags = (node.flags & ~(NodeFlag.Master | NodeFlag.MigrateTo)) | NodeFlag.Replica;
+      node.lastImport = NO_IMPORT;
       this.view.changed();
     }
     if (node.master === master) return;
@@ -73,7 +74,7 @@ export class Roles {
     );
     reviewOpenSlots(view, shardMaster);
     this.setMaster(myself);
-    if (!view.takeSlots(slots.claimedRangesOf(shardMaster), epoch)) {
+    if (!view.takeSlots(slots.claimedRangesOf(shardMaster), epoch, shardMaster.lastImport)) {
       this.setReplica(myself, shardMaster);
       return false;
     }

@@ -174,14 +174,21 @@ export class ClusterView {
    * Takes slots under a config epoch. @returns false, with everything rolled back, if nodes.conf
    * cannot be saved
    */
-  takeSlots(ranges: readonly SlotRange[], epoch: number): boolean {
+  takeSlots(
+    ranges: readonly SlotRange[],
+    epoch: number,
+    lastImport = this.myself.lastImport,
+  ): boolean {
     const { myself, slots } = this;
+    const earlierImport = myself.lastImport;
+    myself.lastImport = lastImport;
     const holdings = slots.holdings(ranges);
     const unclaimed = [...slots.unclaimed];
     this.give(ranges, myself);
     const imported = [...slots.importing].filter(([slot]) => slots.ownerOf(slot) === myself);
     for (const [slot] of imported) slots.importing.delete(slot);
     if (this.takeEpoch(epoch)) return true;
+    myself.lastImport = earlierImport;
     for (const holding of holdings) slots.set([holding], holding.owner);
     for (const slot of unclaimed) slots.unclaimed.add(slot);
     for (const [slot, source] of imported) slots.importing.set(slot, source);

@@ -93,12 +93,24 @@ export class Votes {
     if (!isForced && this.hasVotedForSibling(candidate))
       return 'another replica of its master has recently received a vote';
     const [taken] = this.claims.newerThan(request.configEpoch, request.slots);
-    if (taken === undefined) return undefined;
+    if (taken === undefined)
+      return isForced ? undefined : this.unknownImport(candidate.master, request, link);
     const owner = taken.owner!;
     // The candidate may have missed its master's latest epoch, and would otherwise be refused
     // forever.
     this.messages.update(link, owner);
     return `slot ${taken.from} epoch (${owner.configEpoch}) > reqEpoch (${request.configEpoch})`;
+  }
+
+  /** The candidate may have learned the claim from a node that does not relay imports. */
+  private unknownImport(
+    master: ClusterNode,
+    { lastImport }: Header,
+    link: BusLink,
+  ): string | undefined {
+    if (lastImport === undefined || lastImport.epoch >= master.lastImport.epoch) return undefined;
+    this.messages.update(link, master);
+    return `it does not know of its master's slot import in epoch ${master.lastImport.epoch}`;
   }
 
   private hasVotedForSibling(candidate: ClusterNode): boolean {

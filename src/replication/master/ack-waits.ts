@@ -13,11 +13,7 @@
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { BlockReason, ClientApi } from '../../server/api/client.js';
-import type {
-  AckCondition,
-  AckWaitsApi,
-  AwaitedSync,
-} from '../../server/api/replication/ack-waits.js';
+import type { AckWaitsApi, AwaitedSync } from '../../server/api/replication/ack-waits.js';
 import { NO_REPLICAS } from '../../server/execution/gate.js';
 import type { Replica } from './replica.js';
 
@@ -69,8 +65,8 @@ export class AckWaits implements AckWaitsApi {
     });
   }
 
-  awaitCondition(client: ClientApi, condition: AckCondition): void {
-    this.wait(client, 0, { ...condition, report: (reply) => reply.int(this.acked(client)) });
+  awaitCondition(client: ClientApi, isDone: () => boolean): void {
+    this.wait(client, 0, { isDone, report: (reply) => reply.int(this.acked(client)) });
   }
 
   awaitSync(client: ClientApi, { local, replicas, deadlineMs }: AwaitedSync): void {
@@ -124,7 +120,10 @@ export class AckWaits implements AckWaitsApi {
   }
 }
 
-interface Wanted extends AckCondition {
+interface Wanted {
+  isDone(): boolean;
+  /** An error reply if the condition can no longer be met. */
+  error?(): string | undefined;
   report(reply: ReplyWriter): void;
 }
 

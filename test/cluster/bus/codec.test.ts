@@ -15,22 +15,31 @@ const slots = fc.uint8Array({ minLength: 2048, maxLength: 2048 });
 const ip = fc.oneof(fc.constant(''), fc.ipV4(), fc.ipV6());
 const name = fc.string({ unit: fc.constantFrom(...'abc.-09'), minLength: 1, maxLength: 60 });
 
-const header: fc.Arbitrary<Header> = fc.record({
-  sender: id,
-  currentEpoch: number,
-  configEpoch: number,
-  slots,
+const lastImport = fc.record({
+  epoch: number,
+  history: id.map((text) => text.slice(0, 14)),
   offset: number,
-  master: fc.oneof(fc.constant(''), id),
-  ip,
-  port,
-  otherPort: port,
-  busPort: port,
-  flags: fc.nat(65535),
-  isRespd: fc.boolean(),
-  isClusterOk: fc.boolean(),
-  messageFlags: fc.constant(4),
 });
+
+const header: fc.Arbitrary<Header> = fc
+  .record({
+    sender: id,
+    currentEpoch: number,
+    configEpoch: number,
+    slots,
+    offset: number,
+    master: fc.oneof(fc.constant(''), id),
+    ip,
+    port,
+    otherPort: port,
+    busPort: port,
+    flags: fc.nat(65535),
+    isRespd: fc.boolean(),
+    isClusterOk: fc.boolean(),
+    messageFlags: fc.constant(4),
+    lastImport: fc.option(lastImport, { nil: undefined }),
+  })
+  .map((all) => (all.isRespd ? all : { ...all, lastImport: undefined }));
 const second = fc.nat(2 ** 32 - 1);
 const entry = fc.record({
   id,

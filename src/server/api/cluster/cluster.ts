@@ -158,6 +158,7 @@ export type ClusterProblemKind =
   | 'claim-dropped'
   | 'claims-conflict'
   | 'config-unwritable'
+  | 'import-missed'
   | 'keys-unreachable'
   | 'no-quorum'
   | 'no-replica'

@@ -11,13 +11,6 @@ export interface AwaitedSync {
   readonly deadlineMs: number;
 }
 
-/** Both are checked at the end of each turn. */
-export interface AckCondition {
-  isDone(): boolean;
-  /** An error reply if the condition can no longer be met. */
-  error?(): string | undefined;
-}
-
 export interface AckWaitsApi {
   /** The number of replicas that have acknowledged all of this client's writes. */
   acked(client: ClientApi): number;
@@ -32,7 +25,7 @@ export interface AckWaitsApi {
    */
   awaitAcks(client: ClientApi, replicas: number, deadlineMs: number): void;
   /** Like `awaitAcks`, with another condition than a number, and without a timeout. */
-  awaitCondition(client: ClientApi, condition: AckCondition): void;
+  awaitCondition(client: ClientApi, isDone: () => boolean): void;
   /**
    * Blocks the client until all online replicas have acknowledged `offset`, then calls `run` and
    * replies with OK or its ReplyError. At the deadline it replies with NOREPLICAS instead.

@@ -32,13 +32,13 @@ export const handoverBugs: Readonly<Record<string, Bug<ClusterServer>>> = {
 };
 
 export const replicaBugs: Readonly<Record<string, Bug<ClusterServer>>> = {
-  /** The target of a migration does not count the replicas that are down. */
-  ignoresAbsent({ cluster }) {
-    const parts = cluster.moves['parts'];
-    const { view } = cluster.state;
-    const present = () => view.all.filter((node) => node.isWorking);
-    const partial = Object.create(view, { all: { get: present } });
-    cluster.moves['view'] = partial;
-    parts.cluster = Object.create(cluster.state, { view: { value: partial } });
+  /** A replica that has missed an import is elected like any other. */
+  ignoresImports({ view }) {
+    Object.defineProperty(view.facts, 'data', { value: undefined });
+  },
+
+  /** A replica notices a missed import only in the replication history in which it was made. */
+  comparesOffsetsOnly({ cluster }) {
+    cluster['role'].noteData = () => {};
   },
 };

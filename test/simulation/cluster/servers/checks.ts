@@ -8,6 +8,7 @@
  *           them correctly.
  *     W1    No write is applied twice.
  */
+import { MISSED_IMPORT } from '../../../../src/cluster/state/last-import.js';
 import { type Host, Violation } from '../../world.js';
 import type { ClusterServer } from './cluster-server.js';
 import type { Receipt, Writer } from './writer.js';
@@ -22,6 +23,8 @@ interface Failover {
 
 export class DataChecks {
   readonly counts = { handovers: 0, failovers: 0, moves: 0, failedMoves: 0 };
+  /** How often a replica has logged that it has missed an import, and so holds no election. */
+  heldElections = 0;
   private readonly failovers: Failover[] = [];
 
   constructor(
@@ -38,6 +41,7 @@ export class DataChecks {
       if (/^Migration of slots.*: success/.test(line)) counts.moves++;
       if (/^Migration of slots.*: failed/.test(line)) counts.failedMoves++;
       if (line.startsWith('Failover election won')) counts[isCalm ? 'handovers' : 'failovers']++;
+      if (line.includes(MISSED_IMPORT[0])) this.heldElections++;
       if (!line.startsWith('Starting a failover election')) return;
       isCalm = server.cluster.state['manual'].canStart;
       // The replica may win and then lose power before it logs the result.

@@ -4,8 +4,9 @@
  * and at the end:
  *
  *     C9  The cluster is up on all nodes, and from any node a client reaches every key with at
- *         most two redirections.
+ *         most two redirections. No replica is kept from elections by an import.
  */
+import { hasMissedImport } from '../../../../src/cluster/state/last-import.js';
 import { setDirective } from '../../../support/set-directive.js';
 import { type Fault, type FaultKind, Faults, machineNames } from '../../faults.js';
 import { Network } from '../../network.js';
@@ -13,6 +14,7 @@ import { Draws } from '../../random.js';
 import { Restarts, restartBugs } from '../../restarts.js';
 import type { Bug, Counts, Scenario } from '../../scenario.js';
 import { Splits } from '../../splits.js';
+import type { WholeServer } from '../../whole-server.js';
 import { type Host, Violation, type World } from '../../world.js';
 import { HEALED_MS, Layout, STILL_FULL_MS, TIMEOUT_MS } from '../layout.js';
 import { PacketBound } from '../packet-bound.js';
@@ -22,6 +24,7 @@ import { handoverBugs, replicaBugs, serverBugs } from './bugs.js';
 import { Caller } from './caller.js';
 import { DataChecks } from './checks.js';
 import { ClusterServer } from './cluster-server.js';
+import { MissedImports } from './missed-imports.js';
 import { Writer } from './writer.js';
 
 const LENGTH_MS = 12_000;
@@ -156,7 +159,10 @@ class ServersRun {
     this.faults = new Faults(this.network, this.servers, hosts);
     this.absences = new Absences(world, this.servers, this.faults);
     const shards = this.servers.slice(0, MASTERS).map((server) => this.shardOf(server));
-    this.restarts = this.kinds.includes('restart') ? new Restarts(shards) : undefined;
+    const imports = shards.map((shard) => new MissedImports(shard));
+    const importsOf = ({ host }: WholeServer) => imports[host.index % MASTERS];
+    const mustKeepData = (server: WholeServer) => importsOf(server).isNeeded(server);
+    this.restarts = this.kinds.includes('restart') ? new Restarts(shards, mustKeepData) : undefined;
     this.splits = new Splits({
       servers: this.servers,
       faults: this.faults,
@@ -173,6 +179,7 @@ class ServersRun {
         this.countPackets(server, layout);
         server.afterEachTurn(() => {
           this.checks.checkKeys(server);
+          if (this.restarts !== undefined) importsOf(server).look(server);
           this.splits.look();
         });
       };
@@ -187,7 +194,7 @@ class ServersRun {
       ...this.restarts?.counts,
       ...(this.kinds.includes('split') && { splits: this.splits.count }),
       ...(this.kinds.includes('absence')
-        ? { absences: this.absences.count }
+        ? { absences: this.absences.count, heldElections: checks.heldElections }
         : { newAddresses: this.newAddresses }),
       writes: receipts.length,
       waits: receipts.filter(({ isReplicated }) => isReplicated).length,
@@ -353,6 +360,7 @@ class ServersRun {
         return `C9: a handover on ${host.name} does not end`;
       }
       if (server.server.replication.lostData.isYielding) return `C9: ${host.name} still yields`;
+      if (hasMissedImport(view)) return `C9: ${host.name} could still not be elected`;
       for (const { key, slot } of this.writers) {
         const owners = this.servers.filter((each) => each.owns(slot));
         if (owners.length !== 1 || owners[0]!.view.myself.id !== view.slots.ownerOf(slot)?.id) {
