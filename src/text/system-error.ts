@@ -36,6 +36,11 @@ export function systemErrorText(error: unknown): string {
   return STRERROR[code ?? ''] ?? message;
 }
 
+/** Whether a message has the text of an error that means that the disk is full. */
+export function namesFullDisk(message: string): boolean {
+  return message.includes(STRERROR['ENOSPC']!) || message.includes(STRERROR['EDQUOT']!);
+}
+
 /** Whether a failed write should be retried, as in libuv. macOS reports ENOBUFS when it is short of socket buffers. */
 export function wouldBlock(error: unknown): boolean {
   const { code } = error as NodeJS.ErrnoException;

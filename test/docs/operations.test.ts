@@ -9,6 +9,7 @@ import { lacks } from '../support/requirements.js';
 import { blocksOf, Machine } from './machine.js';
 
 const BLOCKS = blocksOf('operations', 'backups');
+const KEEP = 'keep-previous-files yes';
 const HOUR_SECONDS = 3600;
 
 const opened = new Opened();
@@ -88,7 +89,7 @@ describe('the shell commands of the manual', () => {
   });
 
   test.each(['yes', 'no'])('undo two flushes, with appendonly %s', (appendonly) => {
-    machine.configureProduction(`appendonly ${appendonly}`);
+    machine.configureProduction(KEEP, `appendonly ${appendonly}`);
     run('systemctl start respd; respd cli SET a good; respd cli SAVE');
     run('respd cli FLUSHALL; respd cli SET a bad; respd cli FLUSHALL');
     expectWayBack('after a flush');
@@ -96,7 +97,7 @@ describe('the shell commands of the manual', () => {
 
   test('undo a full sync from an empty master', async () => {
     const master = await opened.server({ 'repl-diskless-sync-delay': 0 });
-    machine.configureProduction();
+    machine.configureProduction(KEEP);
     run(
       `systemctl start respd; respd cli SET a good; respd cli REPLICAOF 127.0.0.1 ${master.port}`,
     );
@@ -109,17 +110,13 @@ describe('the shell commands of the manual', () => {
     ['AOF', 'yes', 'no'],
     ['RDB file', 'no', 'yes'],
   ])('undo a start from a stale %s', async (stale, usually, once) => {
-    machine.configureProduction(`appendonly ${usually}`);
+    machine.configureProduction(KEEP, `appendonly ${usually}`);
     run('systemctl start respd; respd cli SET a stale; systemctl stop respd');
     const stoppedMs = Date.now();
     await expect.poll(() => isNewer(Date.now(), stoppedMs)).toBe(true);
-    machine.configureProduction(
-      `appendonly ${once}`,
-      'keep-previous-files no',
-      once === 'yes' ? 'save ""' : '',
-    );
+    machine.configureProduction(`appendonly ${once}`, once === 'yes' ? 'save ""' : '');
     run('systemctl start respd; respd cli SET a good; systemctl stop respd');
-    machine.configureProduction(`appendonly ${usually}`);
+    machine.configureProduction(KEEP, `appendonly ${usually}`);
     run('systemctl start respd; respd cli SAVE; respd cli BGREWRITEAOF');
     expectWayBack(`after a stale ${stale}`);
   });

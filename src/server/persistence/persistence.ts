@@ -48,6 +48,7 @@ import { DataLoader, type DataLoaderParts } from './loading/data-loader.js';
 import { Loading } from './loading/loading.js';
 import type { RdbLoadParts } from './loading/rdb-source.js';
 import { ModuleKeep } from './module-keep.js';
+import { DiskCopies } from './own-copies.js';
 import { keepPreviousFiles } from './previous-files.js';
 import { FinalSave } from './rdb/final-save.js';
 import { RdbSaves } from './rdb/saves.js';
@@ -120,6 +121,7 @@ const SHUTTING_DOWN = 'the server is shutting down';
 
 export class Persistence implements PersistenceApi {
   jsonDialect: JsonDialect = 'respd';
+  readonly copies: DiskCopies;
   readonly snapshots: Snapshots;
   readonly moduleKeep: ModuleKeep;
   readonly rdbSaves: RdbSaves;
@@ -139,8 +141,14 @@ export class Persistence implements PersistenceApi {
   /** Created on first use. */
   private usedBackup: Backup | undefined = undefined;
 
-  constructor(private readonly parts: PersistenceParts) {
-    const { config, gate, log } = parts;
+  private readonly parts: PersistenceParts;
+
+  constructor(parts: PersistenceParts) {
+    const { config, disk, gate } = parts;
+    const activeRescue = () => this.appendOnly.file.folder.rescueName;
+    this.copies = new DiskCopies({ activeRescue, config, disk });
+    const log = this.copies.explaining(parts.log);
+    this.parts = { ...parts, log };
     this.snapshots = this.makeSnapshots();
     this.moduleKeep = new ModuleKeep(log, parts.modules);
     const onSaved = (inBackground = false) => {
@@ -170,7 +178,7 @@ export class Persistence implements PersistenceApi {
       endBackup: () => this.endBackup(SHUTTING_DOWN),
       appendOnly,
       config,
-      disk: parts.disk,
+      disk,
       finalSave,
       snapshots,
     });

@@ -213,6 +213,62 @@ describe('on a disk with faults', () => {
     await expectRecovery(2);
   });
 
+  const shownHealth = async () => /aof_health:(\w+)/.exec(await ask('INFO persistence'))?.[1];
+
+  test('a normal first rewrite is healthy all along', async () => {
+    await start({ appendonly: false });
+    expect(await ask('CONFIG SET appendonly yes', 'INFO persistence')).toMatch(
+      /aof_rewrite_in_progress:1.*aof_health:ok/s,
+    );
+    await pass(2);
+    expect(await ask('INFO persistence')).toMatch(/aof_health:ok\s+aof_faults:0/);
+  });
+
+  test.each([/^write .*temp-rewriteaof/, /^rename .*base/, /^(write|open) .*manifest/])(
+    'an AOF is missing from the failure of its first base file until one succeeds: %s',
+    async (pattern) => {
+      await start({ appendonly: false });
+      fail(pattern, 'ENOSPC');
+      await ask('CONFIG SET appendonly yes');
+      await pass(1);
+      for (let n = 1; n <= 8; n++) {
+        expect([await shownHealth(), await ask('INCR n')]).toEqual(['missing', `:${n}`]);
+        await pass(1.3);
+      }
+      expect(health().faults).toBe(1);
+      disk.before = () => {};
+      await pass(6);
+      expect(await shownHealth()).toBe('ok');
+      await expectRecovery(9);
+    },
+  );
+
+  test.each([/^open .*temp-appendonly/, /^open .*manifest/])(
+    'an AOF that cannot be resumed after a full sync is missing: %s',
+    async (pattern) => {
+      await start();
+      server.appendOnly.file.suspend();
+      expect(await shownHealth()).toBe('ok');
+      fail(pattern);
+      server.appendOnly.file.resume();
+      await pass(10);
+      expect([await shownHealth(), await ask('INCR n')]).toEqual(['missing', ':1']);
+      disk.before = () => {};
+      await expectRecovery(2);
+    },
+  );
+
+  test('turning a missing AOF off and on begins afresh', async () => {
+    await start({ appendonly: false });
+    fail(/^write .*temp-rewriteaof/, 'ENOSPC');
+    await ask('CONFIG SET appendonly yes');
+    await pass(1);
+    disk.before = () => {};
+    expect(
+      await ask('CONFIG SET appendonly no', 'CONFIG SET appendonly yes', 'INFO persistence'),
+    ).toContain('aof_health:ok');
+  });
+
   test('the commands in a leftover incr file do not come back in a power failure', async () => {
     await start({ appendonly: false });
     disk.put('/appendonlydir/temp-appendonly.aof.incr', '*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n');

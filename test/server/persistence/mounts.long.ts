@@ -1,5 +1,6 @@
 /** `dir` on a volume of its own, in a mount namespace: the volume is detached, or fills up. */
-import { readdirSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { ROOT_NAMESPACES } from '../../deploy/image.js';
 import { distFile } from '../../support/dist.js';
@@ -54,6 +55,64 @@ describe.skipIf(lacks(ROOT_NAMESPACES))('a server on a mounted volume', () => {
     const { client } = await start(`mount -t tmpfs -o size=2m none ${dir}`, dir, ...options);
     await ask(client, 'SETRANGE big 1200000 x');
     expect([await ask(client, 'SAVE'), await ask(client, 'FLUSHDB')]).toEqual(['+OK', '+OK']);
+  });
+
+  describe('as a replica, with 2 MB of data', () => {
+    const EXAMPLE = readFileSync(new URL('../../../deploy/respd.conf', import.meta.url), 'utf8')
+      .match(/^(?!bind|dir)\w.*/gm)!
+      .flatMap((line) => `--${line}`.split(' '));
+
+    async function replicate(size: string, ...options: string[]) {
+      const master = await opened.server({
+        'repl-diskless-sync-delay': 0,
+        'enable-debug-command': 'yes',
+      });
+      for (let i = 0; i < 20; i++) master.call('SET', `k${i}`, randomBytes(100_000));
+      const dir = opened.folder();
+      const mount = `mount -t tmpfs -o size=${size} none ${dir}`;
+      const replica = await start(mount, dir, ...EXAMPLE, ...options);
+      const info = () => ask(replica.client, 'INFO');
+      const isSynced = async () => {
+        const id = /master_replid:\w+/.exec(String(master.call('INFO')))![0];
+        return RegExp(`master_link_status:up.*${id}`, 's').test(await info());
+      };
+      await ask(replica.client, `REPLICAOF 127.0.0.1 ${master.port}`);
+      await expect.poll(isSynced).toBe(true);
+      /** What a power failure of the master causes. */
+      const forceFullSync = () => {
+        master.call('DEBUG', 'CHANGE-REPL-ID');
+        master.call('CLIENT', 'KILL', 'TYPE', 'replica');
+      };
+      return { ...replica, dir, forceFullSync, info, isSynced };
+    }
+
+    test('takes no more room after ten full syncs, with the example configuration', async () => {
+      const { dir, forceFullSync, info, isSynced, run } = await replicate('10m');
+      const usedKb = () => Number.parseInt(String(run(`du -sk ${dir}`)), 10);
+      const first = usedKb();
+      for (let i = 0; i < 10; i++) {
+        forceFullSync();
+        await expect.poll(isSynced).toBe(true);
+      }
+      await expect.poll(usedKb).toBeLessThan(first + 50);
+      expect(await info()).toContain('aof_health:ok');
+    });
+
+    test('says that its AOF is missing, and what to delete, if kept files leave no room', async () => {
+      const { client, dir, forceFullSync, info, run, server } = await replicate(
+        '7m',
+        '--keep-previous-files',
+        'yes',
+      );
+      forceFullSync();
+      await server.logs(/AOF health is 'missing'/);
+      await server.logs(/The disk is full\. respd's own copies .* in dump\.rdb\.kept/);
+      expect(await info()).toMatch(/aof_health:missing.*master_link_status:up/s);
+      await ask(client, 'REPLICAOF NO ONE');
+      expect(await ask(client, 'SET n 1')).toBe('+OK');
+      run(`rm -r ${dir}/dump.rdb.kept`);
+      await server.logs(/AOF health is 'ok' again/);
+    });
   });
 
   test.each([

@@ -104,6 +104,8 @@ export class AppendOnlyFile implements PropagationSink {
   /** Whether `resume` has failed or waits for a load, and the monotonic time of the last attempt. */
   private needsResume = false;
   private triedMs = DOUBLE_FIELD;
+  /** Whether an attempt at a first base file has failed, and none has succeeded since. */
+  hasFirstBaseFailed = false;
   readonly checksums: AofChecksums;
 
   constructor(private readonly parts: AppendOnlyParts) {
@@ -142,6 +144,7 @@ export class AppendOnlyFile implements PropagationSink {
     apply();
     config.onChange(['no-appendfsync-on-rewrite', 'aof-timestamp-enabled', 'appendfsync'], apply);
     config.onChange(['appendonly'], ({ appendonly }) => {
+      if (!appendonly) this.hasFirstBaseFailed = false;
       if (config.isLoading()) this.needsResume = true;
       else if (!appendonly && this.state !== 'off') this.switchOff();
       else if (appendonly && this.state === 'off' && !this.switchOn()) return CANT_SWITCH_ON;
@@ -298,7 +301,7 @@ export class AppendOnlyFile implements PropagationSink {
     } catch (error) {
       return this.folder.logError(error);
     }
-    this.state = 'on';
+    this.enterOn();
     this.feed(true);
     this.folder.collectHistoryNow();
     this.watchFiles();
@@ -367,6 +370,7 @@ export class AppendOnlyFile implements PropagationSink {
     if (!appendonly || this.state !== 'off') return;
     this.triedMs = this.parts.clock.monotonicNow();
     this.needsResume = !this.switchOn();
+    this.hasFirstBaseFailed ||= this.needsResume;
   }
 
   /**
@@ -380,7 +384,10 @@ export class AppendOnlyFile implements PropagationSink {
       return undefined;
     }
     const manifest = this.folder.manifest.withIncrRewritten(0);
-    const onFailed = (error: AofError) => this.folder.logError(error);
+    const onFailed = (error: AofError) => {
+      this.hasFirstBaseFailed = true;
+      this.folder.logError(error);
+    };
     return new FirstBase(this.parts.files, this.folder.store, rdbFile, manifest, onFailed);
   }
 
@@ -598,7 +605,12 @@ export class AppendOnlyFile implements PropagationSink {
       this.rewriteBaseSize = this.writer.totalSize;
       this.watchFiles();
     }
-    if (this.state === 'waiting') this.state = 'on';
+    if (this.state === 'waiting') this.enterOn();
+  }
+
+  private enterOn(): void {
+    this.state = 'on';
+    this.hasFirstBaseFailed = false;
   }
 
   /**

@@ -22,16 +22,19 @@ export function newRescueName(disk: Disk, place: Place): string {
   }
 }
 
+export function rescueNames(disk: Disk, place: Place): string[] {
+  const names = orNone(() => disk.list(place.dir));
+  return names.filter((name) => name.replace(/\d+$/, '') === prefixOf(place));
+}
+
 /** A warning for each rescue directory. */
 export function rescueWarnings(disk: Disk, place: Place): string[] {
   const { appenddirname, dir } = place;
-  return orNone(() => disk.list(dir))
-    .filter((name) => name.replace(/\d+$/, '') === prefixOf(place))
-    .map(
-      (name) =>
-        `${join(dir, name)} is from a server whose AOF was moved, deleted or replaced while it ` +
-        'ran. It is not loaded, and may be unfinished or out of date. To use it, check it with ' +
-        `respd-check-aof, stop the server, and put it in the place of ${appenddirname}. ` +
-        'Otherwise delete it.',
-    );
+  return rescueNames(disk, place).map(
+    (name) =>
+      `${join(dir, name)} is from a server whose AOF was moved, deleted or replaced while it ` +
+      'ran. It is not loaded, and may be unfinished or out of date. To use it, check it with ' +
+      `respd-check-aof, stop the server, and put it in the place of ${appenddirname}. ` +
+      'Otherwise delete it.',
+  );
 }

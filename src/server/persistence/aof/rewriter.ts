@@ -299,7 +299,7 @@ export class AofRewriter {
     const { aof, base, clock } = this.parts;
     if (base.isBusy) return false;
     if (!this.prepareFolder(rescueName)) {
-      this.hasFailed = true;
+      this.noteFailure();
       return false;
     }
     this.phase = 'turning';
@@ -314,7 +314,7 @@ export class AofRewriter {
   private turned(hasBegun: boolean): void {
     this.phase = 'none';
     const answer = hasBegun ? this.startBase() : 'failed';
-    if (answer === 'failed') this.hasFailed = true;
+    if (answer === 'failed') this.noteFailure();
     this.onTurned?.(answer);
     this.onTurned = undefined;
   }
@@ -400,8 +400,15 @@ export class AofRewriter {
   }
 
   private failed(): void {
-    this.hasFailed = true;
+    this.noteFailure();
     this.failures++;
+  }
+
+  /** Also for a rewrite that could not start, which does not count toward the backoff. */
+  private noteFailure(): void {
+    const { aof } = this.parts;
+    this.hasFailed = true;
+    aof.hasFirstBaseFailed ||= aof.state === 'waiting';
   }
 
   private get secondsSinceStart(): number {

@@ -40,6 +40,10 @@ const CONSEQUENCES: Readonly<Record<Exclude<AofHealthState, 'ok'>, string>> = {
   rebuilding: 'It is being rewritten from memory.',
 };
 
+const MISSING =
+  "AOF health is 'missing': its first base file could not be written. No write is being logged, " +
+  'and a restart would load older data. The server keeps trying.';
+
 const DIR_REPLACED =
   'The data directory has been deleted and replaced, and the files in the new one lack the latest ' +
   'writes. To keep them, run BGREWRITEAOF. To keep the files instead, run SHUTDOWN NOSAVE.';
@@ -50,6 +54,7 @@ export class AofSupervisor {
   private readonly health: AofHealth;
   /** The path of the file that marks the AOF as distrusted, once it exists. */
   private mark: string | undefined = undefined;
+  private wasMissing = false;
   private onDrained: (() => void) | undefined = undefined;
 
   constructor(private readonly parts: AofSupervisorParts) {
@@ -58,10 +63,19 @@ export class AofSupervisor {
     this.watch = new AofFileWatch(files, aof.writer);
   }
 
-  /** `aof_health`. 'replaced': the AOF can be written, but a restart would not load it. */
-  get state(): AofHealthState | 'replaced' {
-    const isAway = this.finding !== undefined || this.isRescued;
-    return this.health.isOk && isAway ? 'replaced' : this.health.state;
+  /**
+   * `aof_health`. Writes are accepted in its two additional states.
+   * 'replaced': the AOF can be written, but a restart would not load it.
+   * 'missing': there is no AOF of this data set, because its first base file has failed.
+   */
+  get state(): AofHealthState | 'replaced' | 'missing' {
+    if (!this.health.isOk) return this.health.state;
+    if (this.isMissing) return 'missing';
+    return this.finding !== undefined || this.isRescued ? 'replaced' : 'ok';
+  }
+
+  private get isMissing(): boolean {
+    return this.parts.aof.hasFirstBaseFailed && this.parts.config.values.appendonly;
   }
 
   private get isRescued(): boolean {
@@ -105,8 +119,19 @@ export class AofSupervisor {
   /** Called once a second. */
   check(): void {
     this.markIfDistrusted();
+    this.logMissing();
     if (this.finding === undefined) this.watch.check(() => this.inspect());
     else this.inspect();
+  }
+
+  private logMissing(): void {
+    const { isMissing, parts } = this;
+    if (isMissing === this.wasMissing) return;
+    this.wasMissing = isMissing;
+    if (isMissing) {
+      this.health.faults++;
+      parts.log.warning(MISSING);
+    } else if (parts.aof.isOn) parts.log.notice(`AOF health is '${this.state}' again.`);
   }
 
   /** Checks the files at once, unless the server itself is replacing them. */

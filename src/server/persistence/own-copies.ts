@@ -1,0 +1,90 @@
+/**
+ * Measures the copies of the data that respd has left in `dir`, and tells the operator of a full
+ * disk about them. It never deletes one.
+ */
+import { join } from 'node:path';
+import type { Disk } from '../../persistence/disk.js';
+import { LogThrottle } from '../../platform/log-throttle.js';
+import { orNone } from '../../platform/or-none.js';
+import { type OwnCopies, ownCopiesText } from '../../text/own-copies.js';
+import { namesFullDisk } from '../../text/system-error.js';
+import type { Config } from '../api/config.js';
+import type { ServerLog } from '../log/log.js';
+import { rescueNames } from './aof/rescue.js';
+
+/** A generation has the AOF's directory in it. The limit also ends a loop of symbolic links. */
+const DEPTH_MAX = 3;
+
+export interface DiskCopiesParts {
+  readonly config: Config;
+  readonly disk: Disk;
+  /** The rescue directory that the AOF is being written to, if any. */
+  activeRescue(): string | undefined;
+}
+
+export class DiskCopies {
+  /** The time of files is the machine's, even if the server has a manual clock. */
+  private readonly startedMs = Date.now();
+
+  constructor(private readonly parts: DiskCopiesParts) {}
+
+  /** A file with several hard links counts once, and not at all if the server still uses it. */
+  measure(): OwnCopies {
+    const { activeRescue, config, disk } = this.parts;
+    const { appenddirname, backupdirname, dbfilename, dir } = config.values;
+    const seen = new Set<string>();
+    const bytesOf = (...paths: string[]) => {
+      let bytes = 0;
+      for (const file of paths.flatMap((path) => this.filesIn(join(dir, path)))) {
+        const id = disk.fileId?.(file) ?? file;
+        if (!seen.has(id)) bytes += orNone(() => [disk.sizeOf(file)])[0] ?? 0;
+        seen.add(id);
+      }
+      return bytes;
+    };
+    const temp = bytesOf(...this.leftoversIn('.'), ...this.leftoversIn(appenddirname));
+    bytesOf(dbfilename, appenddirname, activeRescue() ?? appenddirname);
+    return {
+      kept: bytesOf(`${dbfilename}.kept`),
+      rescue: bytesOf(...rescueNames(disk, config.values)),
+      backup: bytesOf(backupdirname),
+      temp,
+    };
+  }
+
+  private filesIn(path: string, depth = 0): string[] {
+    const { disk } = this.parts;
+    return orNone(() => {
+      if (disk.isFile(path)) return [path];
+      if (depth === DEPTH_MAX) return [];
+      return disk.list(path).flatMap((name) => this.filesIn(join(path, name), depth + 1));
+    });
+  }
+
+  private leftoversIn(folder: string): string[] {
+    const { config, disk } = this.parts;
+    const path = join(config.values.dir, folder);
+    return orNone(() =>
+      disk
+        .list(path)
+        .filter((name) => name.startsWith('temp-'))
+        .filter((name) => disk.changedMs(join(path, name)) < this.startedMs)
+        .map((name) => join(folder, name)),
+    );
+  }
+
+  /**
+   * A server log that follows a warning about a full disk with the size of the copies, at most once a minute.
+   * Such warnings have many sources, including the snapshot worker, but they all name the system's error.
+   */
+  explaining(log: ServerLog): ServerLog {
+    const throttle = new LogThrottle();
+    const warning = (message: string) => {
+      log.warning(message);
+      if (!namesFullDisk(message) || !throttle.allows()) return;
+      const text = ownCopiesText(this.measure(), this.parts.config.values);
+      if (text !== undefined) log.warning(`The disk is full. ${text}`);
+    };
+    return Object.create(log, { warning: { value: warning } }) as ServerLog;
+  }
+}
