@@ -2,9 +2,7 @@
  * Writes that create the objects missing along their path (`json-auto-create-deep-paths`). Only the
  * member names at the end of a path can be created: `b.c` in `$.a[*].b.c`, in each match of `$.a[*]`.
  */
-import { atOnce } from '../../datastructs/work.js';
 import { editMatches } from './edit.js';
-import { findMatches } from './path/evaluate.js';
 import type { JsonPath, Query } from './path/tree.js';
 import { addMatch } from './path/values.js';
 import { OBJECT } from './value/item.js';
@@ -24,10 +22,12 @@ export class DeepPath {
   /** For each match, how many of the names exist. */
   private readonly existing: number[] = [];
 
+  /** @param find evaluates a path in `root` */
   constructor(
     private readonly root: Json,
     path: JsonPath,
     private readonly budget: Budget,
+    find: (path: JsonPath) => Json[],
   ) {
     const selectors = [...(path.expression as Query).selectors];
     for (let last = selectors.at(-1); last?.kind === 'keys'; last = selectors.at(-1)) {
@@ -40,8 +40,7 @@ export class DeepPath {
     const descends = selectors.at(-1)?.kind === 'descend';
     if (descends) selectors.pop();
     const expression: Query = { kind: 'query', from: '$', selectors, keys: undefined };
-    for (const start of atOnce(findMatches(root, { ...path, expression }, budget)))
-      this.visit(start, descends);
+    for (const start of find({ ...path, expression })) this.visit(start, descends);
   }
 
   /** The names to create in the only match; none if there are several matches. */

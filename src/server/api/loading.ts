@@ -10,6 +10,8 @@ export type JsonDispute = 'emptied' | 'value' | 'ttl';
 export interface JsonWritersApi {
   /** Whose meaning the running command has. Ask only if the meanings give different results. */
   writerOf(db: Database, key: string, dispute: JsonDispute): JsonDialect;
+  /** Whether an index before the start has Redis's meaning in the running command. */
+  clampsIndexes(db: Database, key: string): boolean;
   /** Only Valkey can have logged the running command. */
   foundValkey(): void;
 }

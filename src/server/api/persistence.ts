@@ -36,6 +36,8 @@ export type BackgroundSave =
 export interface PersistenceApi {
   /** Which server wrote the commands that are replayed, as far as the last load has shown. */
   readonly jsonDialect: JsonDialect;
+  /** Whether the master's commands are known not to be those of respd 0.9.0 or older. */
+  readonly isJsonDialectProven: boolean;
 
   /** The time of the last successful save, or of the server's start; Unix ms. */
   readonly lastSaveMs: number;

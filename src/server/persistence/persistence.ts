@@ -50,6 +50,7 @@ import type { RdbLoadParts } from './loading/rdb-source.js';
 import { ModuleKeep } from './module-keep.js';
 import { DiskCopies } from './own-copies.js';
 import { keepPreviousFiles } from './previous-files.js';
+import { dialectAuxFields } from './rdb/dialect.js';
 import { FinalSave } from './rdb/final-save.js';
 import { RdbSaves } from './rdb/saves.js';
 import { Snapshots } from './snapshots.js';
@@ -121,6 +122,7 @@ const SHUTTING_DOWN = 'the server is shutting down';
 
 export class Persistence implements PersistenceApi {
   jsonDialect: JsonDialect = 'respd';
+  isJsonDialectProven = false;
   readonly copies: DiskCopies;
   readonly snapshots: Snapshots;
   readonly moduleKeep: ModuleKeep;
@@ -336,8 +338,8 @@ export class Persistence implements PersistenceApi {
     const { snapshots } = this;
     const functions = () => scripts().functions.codes();
     const moduleData = () => this.moduleKeep.all;
-    const jsonDialect = () => this.jsonDialect;
-    const saved = { functions, jsonDialect, moduleData, position, usedBytes };
+    const dialectFields = () => dialectAuxFields(this.jsonDialect, this.isJsonDialectProven);
+    const saved = { dialectFields, functions, moduleData, position, usedBytes };
     return { clock, config, disk, keyspace, log, snapshots, ...saved };
   }
 
@@ -397,7 +399,10 @@ export class Persistence implements PersistenceApi {
       keyspace,
       log,
       moduleKeep: this.moduleKeep,
-      onDialect: (dialect) => (this.jsonDialect = dialect),
+      onDialect: (dialect, isProven = this.isJsonDialectProven) => {
+        this.jsonDialect = dialect;
+        this.isJsonDialectProven = isProven;
+      },
       moduleLoaders: this.parts.moduleLoaders,
       skipsChecksums: () => this.payloads.skipsChecksums,
       loadFunctions: (code, replaces) => scripts().functions.loadFrom(code, replaces),

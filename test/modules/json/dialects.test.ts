@@ -63,6 +63,16 @@ function aofFolder(aux: object | undefined, ...incr: (Buffer | string)[]): strin
   return dir;
 }
 
+const HISTORY = `#REPL:2:${'a'.repeat(40)}:0\r\n#POS:1:0:0\r\n`;
+
+async function load(dir: string, options = {}) {
+  let text = '';
+  const log = { warning: (line: string) => (text += line) };
+  const server = await opened.server({ dir, appendonly: true, save: '', log, ...options });
+  expect(text).not.toContain('CRITICAL');
+  return { server, text, reported: text.match(/\w+(?=" in database)/g) ?? [] };
+}
+
 async function replicaOf({ port }: { port: number }, options = {}) {
   const server = await opened.server({ ...OPTIONS, ...options, replicaof: `127.0.0.1 ${port}` });
   const client = await opened.client(server);
@@ -102,15 +112,6 @@ describe('an AOF that another server began', () => {
   const OF_REDIS_7 = { 'redis-ver': '7.2.4', ctime: '1000', 'aof-base': '1' };
   const SAVED = { 'redis-ver': '7.2.6', ctime: '2000' };
   const ALL = ['cart', 'u', 't'];
-  const HISTORY = `#REPL:2:${'a'.repeat(40)}:0\r\n#POS:1:0:0\r\n`;
-
-  async function load(dir: string, options = {}) {
-    let text = '';
-    const log = { warning: (line: string) => (text += line) };
-    const server = await opened.server({ dir, appendonly: true, save: '', log, ...options });
-    expect(text).not.toContain('CRITICAL');
-    return { server, text, reported: text.match(/\w+(?=" in database)/g) ?? [] };
-  }
 
   test.each([
     [OF_VALKEY, {}, ALL],
@@ -184,8 +185,9 @@ describe('an AOF that another server began', () => {
   });
 });
 
-test("Valkey's stream keeps its meaning in a replica, its AOF and its own replica", async () => {
-  const rdb = snapshot({ 'valkey-ver': '9.1.0' });
+/** A master that sends an empty snapshot with these AUX fields, and then what `send` gets. */
+async function masterWith(aux: object) {
+  const rdb = snapshot(aux);
   let link: Socket | undefined;
   const master = createServer((socket) => {
     link = socket.on('error', () => {});
@@ -201,16 +203,142 @@ test("Valkey's stream keeps its meaning in a replica, its AOF and its own replic
     });
   });
   await new Promise<void>((resolve) => opened.keep(master).listen(0, '127.0.0.1', resolve));
-  const replica = await replicaOf(master.address() as AddressInfo, {
-    dir: opened.folder(),
-    appendonly: true,
-  });
+  return {
+    port: (master.address() as AddressInfo).port,
+    send: (data: Buffer) => link!.write(data),
+  };
+}
+
+test("Valkey's stream keeps its meaning in a replica, its AOF and its own replica", async () => {
+  const master = await masterWith({ 'valkey-ver': '9.1.0' });
+  const replica = await replicaOf(master, { dir: opened.folder(), appendonly: true });
   const second = await replicaOf(replica);
-  link!.write(WRITES);
+  master.send(WRITES);
   await expect.poll(() => [replica, second].map(stateOf)).toEqual([VALKEY, VALKEY]);
   replica.call('CONFIG', 'SET', 'json-replay-dialect', 'redis-8');
   expect(await ask(await opened.client(replica), 'DEBUG LOADAOF')).toBe('+OK');
   expect(stateOf(replica)).toEqual(VALKEY);
+});
+
+describe('an index before the start', () => {
+  /** A document, a write, and the results in RedisJSON, by its source, and for a client of respd. */
+  type Case = [document: string, write: string, inRedis: string, inRespd?: string];
+  /** respd changes nothing, so it has never propagated these. */
+  const ONLY_REDIS: Case[] = [
+    ['{"h":[1]}', 'DEL $.h[-2]', '{"h":[]}'],
+    ['{"h":[1,2]}', 'FORGET .h[-9]', '{"h":[2]}'],
+    ['[1,2,3]', 'DEL $[-5,-4]', '[3]'],
+    ['[[1]]', 'CLEAR $[-2]', '[[]]'],
+    ['[1]', 'SET $[-2] 5', '[5]'],
+    ['[1]', 'SET $[-2] 5 XX', '[5]'],
+    ['[{}]', 'SET $[-2].a 5 NX', '[{"a":5}]'],
+    ['[{"a":1}]', 'MERGE $[-2] {"b":2}', '[{"a":1,"b":2}]'],
+    ['[1]', 'MSET $[-2] 5 other $ 1', '[5]'],
+    ['[1]', 'NUMINCRBY $[-2] 5', '[6]'],
+    ['[2]', 'NUMMULTBY $..[-2] 5', '[10]'],
+    ['[2]', 'NUMPOWBY $[-2] 3', '[8]'],
+    ['["a"]', 'STRAPPEND $[-2] "b"', '["ab"]'],
+    ['[true]', 'TOGGLE $[-2]', '[false]'],
+    ['[[1]]', 'ARRAPPEND $[-2] 2', '[[1,2]]'],
+    ['[[1]]', 'ARRINSERT $[-2] 0 2', '[[2,1]]'],
+    ['[[1,2]]', 'ARRPOP $[-2]', '[[1]]'],
+    ['[[1,2]]', 'ARRTRIM $[-2] -1 -1', '[[2]]'],
+    ['[[1],[2]]', 'DEL $[?(@[-2]==1)]', '[[2]]'],
+  ];
+  const BOTH: Case[] = [
+    ['[[1],[2,3]]', 'DEL $.*[-2]', '[[],[3]]', '[[1],[3]]'],
+    ['[1,2,3]', 'DEL $[-4,0]', '[3]', '[2,3]'],
+    ['[1,2]', 'CLEAR $[-3,1]', '[0,0]', '[1,0]'],
+    ['[1,2]', 'SET $[-3,1] 5', '[5,5]', '[1,5]'],
+    ['[1,2]', 'MERGE $[-3,1] 5', '[5,5]', '[1,5]'],
+    ['[{}]', 'MSET $[-2].a 5 other $ 1', '[{"a":5}]'],
+    ['[1,2]', 'NUMINCRBY $[-3,1] 5', '[6,7]', '[1,7]'],
+    ['[[1,2],[3,4]]', 'ARRTRIM $[-3,1] 1 1', '[[2],[4]]', '[[1,2],[4]]'],
+  ];
+  const CASES = [...ONLY_REDIS, ...BOTH];
+  const COMMANDS = CASES.flatMap(([document, write], k) => [
+    `JSON.SET ${k} $ ${document}`,
+    `JSON.${write.replace(' ', ` ${k} `)}`,
+  ]);
+  const IN_REDIS = CASES.map(([, , inRedis]) => inRedis);
+  const IN_RESPD = CASES.map(([document, , , inRespd]) => inRespd ?? document);
+  const IF_UNPROVEN = [...IN_REDIS.slice(0, -BOTH.length), ...IN_RESPD.slice(-BOTH.length)];
+  const BOTH_WRITES = encoded(...COMMANDS.slice(-2 * BOTH.length));
+  const AFTER_BOTH = IN_RESPD.map((document, k) => (k < ONLY_REDIS.length ? null : document));
+  const BOTH_KEYS = BOTH.map((_, k) => String(ONLY_REDIS.length + k));
+  const OF_REDIS = { 'redis-ver': '8.8.0', 'aof-base': '1' };
+  const PASSED_ON = { 'redis-ver': '7.2.6', 'respd-json-dialect': 'redis-8' };
+  const documentsOf = (server: RespdServer) => CASES.map((_, k) => server.call('JSON.GET', k));
+
+  test.each([
+    [{ 'redis-ver': '8.8.0' }, IN_REDIS],
+    [{ 'redis-ver': '7.4.2' }, IN_REDIS],
+    // respd 0.9.0, as a replica of Redis or as a master that has loaded Redis's data.
+    [PASSED_ON, IF_UNPROVEN],
+  ])('from a master with %j: in a replica, its AOF and its own replica', async (aux, wanted) => {
+    const master = await masterWith(aux);
+    const replica = await replicaOf(master, { dir: opened.folder(), appendonly: true });
+    const second = await replicaOf(replica);
+    master.send(encoded(...COMMANDS));
+    await expect.poll(() => [replica, second].map(documentsOf)).toEqual([wanted, wanted]);
+    replica.call('CONFIG', 'SET', 'json-replay-dialect', 'respd');
+    expect(await ask(await opened.client(replica), 'DEBUG LOADAOF')).toBe('+OK');
+    expect(documentsOf(replica)).toEqual(wanted);
+  });
+
+  test.each([
+    [OF_REDIS, 'auto', IF_UNPROVEN, BOTH_KEYS],
+    [OF_REDIS, 'redis-8', IN_REDIS, []],
+    [{ ...PASSED_ON, 'respd-json-dialect-proven': '1', 'aof-base': '1' }, 'auto', IF_UNPROVEN, []],
+  ] as const)(
+    'in an AOF with the base %j and the dialect %s',
+    async (aux, dialect, wanted, keys) => {
+      const dir = aofFolder(aux, encoded(...COMMANDS));
+      for (let i = 0; i < 2; i++) {
+        const { reported, server, text } = await load(dir, { 'json-replay-dialect': dialect });
+        expect([documentsOf(server), reported]).toEqual([wanted, keys]);
+        expect(/dialect respd'.*restart with '\S+ redis-8'/.test(text)).toBe(keys.length > 0);
+        server.call('SAVE');
+        await server.close();
+      }
+    },
+  );
+
+  test.each([{ 'valkey-ver': '9.1.0' }, { 'redis-ver': '7.2.6' }])(
+    'from a master with %j, it selects nothing',
+    async (aux) => {
+      const master = await masterWith(aux);
+      const replica = await replicaOf(master);
+      master.send(BOTH_WRITES);
+      await expect.poll(() => documentsOf(replica)).toEqual(AFTER_BOTH);
+    },
+  );
+
+  test('between replication positions, it has the meaning of respd', async () => {
+    const { reported, server } = await load(
+      aofFolder(OF_REDIS, HISTORY, BOTH_WRITES, '#POS:2:0:0\r\n'),
+    );
+    expect([documentsOf(server), reported]).toEqual([AFTER_BOTH, []]);
+  });
+
+  test("in a single-file AOF, it has Redis's meaning", async () => {
+    const dir = opened.folder();
+    writeFileSync(join(dir, 'appendonly.aof'), encoded(...COMMANDS));
+    expect(documentsOf((await load(dir)).server)).toEqual(IN_REDIS);
+  });
+
+  test.each(['auto', 'redis-8'])(
+    'from a client, it selects nothing (reloaded: %s)',
+    async (dialect) => {
+      const dir = aofFolder(OF_REDIS);
+      const { server } = await load(dir);
+      await (await opened.client(server)).pipeline(COMMANDS.map((line) => line.split(' ')));
+      expect(documentsOf(server)).toEqual(IN_RESPD);
+      await server.close();
+      const again = await load(dir, { 'json-replay-dialect': dialect });
+      expect([documentsOf(again.server), again.reported]).toEqual([IN_RESPD, []]);
+    },
+  );
 });
 
 test.each([false, true])(
@@ -231,7 +359,7 @@ test.each([false, true])(
       if (depth === 0 || below(4) === 0) return pick('1 2.5 "s" true {} [1,2] [1,2,3,4]');
       return pick('{"a":#} {"a":#,"é":#,"\\"":#} [#,#,#]').replaceAll('#', () => value(depth - 1));
     };
-    const step = () => pick(`.a .a .b .* .* ..a [0] [-1] ["é"] ['"'] ["a","a"]`);
+    const step = () => pick(`.a .a .b .* .* ..a [0] [-1] [-3] [-4,1] ["é"] ['"'] ["a","a"]`);
     const path = () => `$${Array.from({ length: below(3) }, step).join('')}`;
     const lines = Array.from({ length: 1500 }, (_, k) => {
       const at = `${k} ${path()}`;

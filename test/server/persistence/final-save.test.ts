@@ -42,7 +42,7 @@ function newSave(delayUs = 0): FinalSave {
     log,
     functions: () => [],
     moduleData: () => [],
-    jsonDialect: () => 'respd' as const,
+    dialectFields: () => [],
     position: () => undefined,
     usedBytes: () => 0,
     onSaved() {},

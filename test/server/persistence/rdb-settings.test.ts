@@ -12,7 +12,7 @@ const parts = {
   config: new Config({ workingDirectory: tmpdir(), directories: nodeFiles() }),
   functions: () => [],
   moduleData: () => [],
-  jsonDialect: () => 'respd' as const,
+  dialectFields: () => [],
   usedBytes: () => 0,
 };
 

@@ -45,7 +45,7 @@ describe('The keyspace walk of a snapshot', () => {
     const lists = {
       functions: () => [],
       moduleData: () => [],
-      jsonDialect: () => 'respd' as const,
+      dialectFields: () => [],
     };
     const parts = { clock, config, ...lists, position: () => undefined, usedBytes: () => 0 };
     const format = rdbFormat(parts, false);

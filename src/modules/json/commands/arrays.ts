@@ -62,7 +62,7 @@ export function arrtrim(call: Call): void {
     if (first === 0 && end >= count) return array;
     return sliceOf(array, first, Math.min(end, count), budget);
   });
-  if (ranges.size === 1 && call.dirty > dirty)
+  if (ranges.size === 1 && call.dirty > dirty && call.rewritten === undefined)
     call.propagateAs('JSON.ARRTRIM', args.view(1), args.view(2), ...[...ranges][0]!.split(' '));
 }
 

@@ -1,22 +1,27 @@
 /** JSON.DEL and JSON.CLEAR. A match that is nested in another match is not counted. */
-import { atOnce } from '../../../datastructs/work.js';
 import { EventClass } from '../../../keyspace/event-classes.js';
 import type { Call } from '../../../server/api/call.js';
 import type { JsonDocument } from '../document.js';
 import { type Edit, editOutermost } from '../edit.js';
-import { findMatches } from '../path/evaluate.js';
-import { BOOLEAN, DOUBLE, STRING } from '../value/item.js';
+import { ARRAY, BOOLEAN, DOUBLE, STRING } from '../value/item.js';
 import { Json } from '../value/json.js';
+import { Budget } from '../value/limits.js';
 import { doubleOf, isNumber, isTrue, JSON_FALSE, jsonNumber } from '../value/scalars.js';
 import { checkCount, documentAt, pathAt } from './arguments.js';
-import { effectOf, hasOtherMeaning, propagateAll } from './dialects.js';
+import { effectOf, hasOtherMeaning, matchesOf, propagateAll } from './dialects.js';
 import { NO_KEY } from './errors.js';
 import { store, writeBudget } from './write.js';
 
 const ZERO = jsonNumber(0n);
 const DOUBLE_ZERO = jsonNumber(0);
 
-function editAtPath(call: Call, { root }: JsonDocument, edit: Edit) {
+/** @param inRedis corrects the matches of a path that has Redis's meaning */
+function editAtPath(
+  call: Call,
+  { root }: JsonDocument,
+  edit: Edit,
+  inRedis = (matches: Json[]) => matches,
+) {
   const path = pathAt(call.args, 2);
   const budget = writeBudget(call, path);
   let count = 0;
@@ -25,20 +30,43 @@ function editAtPath(call: Call, { root }: JsonDocument, edit: Edit) {
     if (changed !== value) count++;
     return changed;
   };
-  const matches = atOnce(findMatches(root, path, budget));
+  const found = matchesOf(call, 1, root, path, budget);
+  const matches = budget.clampsIndexes ? inRedis(found) : found;
   const edited = editOutermost(root, matches, counting, budget);
-  return { count, matches, root: edited };
+  return { count, hasEarlyIndex: budget.hasEarlyIndex, matches, root: edited };
+}
+
+/**
+ * Several indexes of a path can come to the first element. Redis deletes at that position once for each
+ * of them, and so also deletes the elements that move up.
+ */
+function withSuccessors(matches: Json[]): Json[] {
+  const placeOf = ({ index, parent }: Json): string =>
+    parent ? `${placeOf(parent)} ${index}` : '';
+  const taken = new Set<string>();
+  return matches.flatMap((match) => {
+    if (match.parent?.type !== ARRAY) return match;
+    const array = placeOf(match.parent);
+    let { index } = match;
+    while (taken.has(`${array} ${index}`)) index++;
+    taken.add(`${array} ${index}`);
+    return index === match.index ? match : (match.parent.child(index, new Budget()) ?? []);
+  });
 }
 
 export function del(call: Call): void {
   const e = call.write(1);
   const document = documentAt(call, e);
-  const { count = 0, root } =
-    document === undefined ? {} : editAtPath(call, document, () => undefined);
-  call.reply.int(count);
-  if (count === 0) return;
-  if (root !== undefined && root.size > 0) store(call, 1, document, root, 'json.del');
-  else if (root !== undefined && hasOtherMeaning(call, 1, 'emptied')) {
+  const edit = document && editAtPath(call, document, () => undefined, withSuccessors);
+  call.reply.int(edit?.count ?? 0);
+  if (!edit?.count) return;
+  const { hasEarlyIndex, matches, root } = edit;
+  if (root !== undefined && root.size > 0) {
+    const parents = hasEarlyIndex ? matches.map((match) => match.parent!) : undefined;
+    const effect = parents ? effectOf(call, 1, root, parents) : [];
+    store(call, 1, document, root, 'json.del');
+    propagateAll(call, effect);
+  } else if (root !== undefined && hasOtherMeaning(call, 1, 'emptied')) {
     store(call, 1, document, root, 'json.del');
     call.propagateAs('JSON.CLEAR', call.args.view(1), '$');
   } else {
@@ -61,9 +89,9 @@ export function clear(call: Call): void {
     if (edit.count === 0 && !call.inScript) call.server.loading.jsonWriters?.foundValkey();
     if (hasOtherMeaning(call, 1, 'value')) edit = editAtPath(call, document, clearedInValkey);
   }
-  const { count, matches, root } = edit;
+  const { count, hasEarlyIndex, matches, root } = edit;
   if (count > 0) {
-    const effect = isDisputed ? effectOf(call, 1, root!, matches) : [];
+    const effect = isDisputed || hasEarlyIndex ? effectOf(call, 1, root!, matches) : [];
     store(call, 1, document, root!);
     propagateAll(call, effect);
   }

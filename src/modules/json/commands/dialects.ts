@@ -7,16 +7,20 @@
  *     ARRTRIM with a negative index     from the end      from the end    before the start
  *     SET or MSET of the root           keeps the TTL     keeps it        removes it
  *
+ * Also, an index in a path that is before the start of its array selects the first element in every
+ * Redis, and nothing in respd and Valkey.
+ *
  * A replayed command has its writer's meaning. Where the meanings differ, or a deep path is
  * created, respd propagates the effect. It can therefore append to the AOF of any server.
  */
 import { atOnce } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
 import { ClientGate } from '../../../server/api/client.js';
-import type { JsonDialect } from '../../../server/api/config.js';
+import { isRedisDialect, type JsonDialect } from '../../../server/api/config.js';
 import type { JsonDispute } from '../../../server/api/loading.js';
 import { MAX_PATH_LENGTH } from '../path/compile.js';
-import type { Key } from '../path/tree.js';
+import { findMatches } from '../path/evaluate.js';
+import type { JsonPath, Key } from '../path/tree.js';
 import { ARRAY, viewOf } from '../value/item.js';
 import { Cursor, type Json } from '../value/json.js';
 import { Budget } from '../value/limits.js';
@@ -40,6 +44,40 @@ export function hasOtherMeaning(call: Call, i: number, dispute: JsonDispute): bo
   const writers = config.values['json-replay-dialect'] === 'auto' ? loading.jsonWriters : undefined;
   const dialect = writers?.writerOf(call.db, call.args.text(i), dispute) ?? dialectOf(call);
   return dialect === 'valkey' || (dialect === 'redisjson-2' && dispute === 'emptied');
+}
+
+/**
+ * The matches of a write to the key at argument `i`. If `budget.hasEarlyIndex` is set afterwards, the
+ * write must be propagated as its effect.
+ * @param isOptional whether the command can change something even if this path has no match
+ */
+export function matchesOf(
+  call: Call,
+  i: number,
+  root: Json,
+  path: JsonPath,
+  budget: Budget,
+  isOptional = false,
+): Json[] {
+  const matches = atOnce(findMatches(root, path, budget));
+  if (!call.isReplayed || !budget.hasEarlyIndex || budget.clampsIndexes) return matches;
+  // respd propagates only writes that have changed something.
+  budget.clampsIndexes = isFromRedis(call, i, isOptional || matches.length > 0);
+  return budget.clampsIndexes ? atOnce(findMatches(root, path, budget)) : matches;
+}
+
+/**
+ * Whether Redis wrote a command that has an index before the start. The dialect alone does not tell,
+ * because respd 0.9.0 and older propagate such a write unchanged, also after Redis's commands.
+ * @param canBeOwn whether respd could have propagated it
+ */
+function isFromRedis(call: Call, i: number, canBeOwn: boolean): boolean {
+  const { config, loading, persistence } = call.server;
+  const isRedis = isRedisDialect(dialectOf(call));
+  if (config.values['json-replay-dialect'] !== 'auto' || (isRedis && !canBeOwn)) return isRedis;
+  const { jsonWriters } = loading;
+  if (jsonWriters !== undefined) return jsonWriters.clampsIndexes(call.db, call.args.text(i));
+  return isRedis && persistence.isJsonDialectProven;
 }
 
 export function createsDeepPaths(call: Call): boolean {

@@ -18,14 +18,13 @@
  */
 
 import { valueChanged } from '../../../commands/declare/lookup.js';
-import { atOnce } from '../../../datastructs/work.js';
 import { ArgCursor } from '../../../resp/arg-cursor.js';
 import { SYNTAX_ERROR } from '../../../resp/errors.js';
 import { raise } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import type { JsonDocument } from '../document.js';
 import { editMatches, editOutermost, merged, mergeMatches } from '../edit.js';
-import { findMatches, follow } from '../path/evaluate.js';
+import { follow } from '../path/evaluate.js';
 import type { JsonPath } from '../path/tree.js';
 import { OBJECT } from '../value/item.js';
 import { Json } from '../value/json.js';
@@ -37,6 +36,7 @@ import {
   applyTtlRule,
   createsDeepPaths,
   effectOf,
+  matchesOf,
   propagateAll,
   type Requests,
 } from './dialects.js';
@@ -56,41 +56,44 @@ const NO_OPTIONS: SetOptions = { condition: undefined, floats: undefined };
 class Assignment {
   /** False once a match was skipped because the value would exceed the nesting limit there. */
   isComplete = true;
-  /** What to propagate, once a deep path was created. */
+  /** What to propagate, if other servers would not give the command the same result. */
   effect: Requests = [];
 
+  /** @param i the argument that has the key */
   constructor(
+    private readonly call: Call,
+    private readonly i: number,
     readonly path: JsonPath,
     private readonly value: Json,
     private readonly height: number,
     private readonly budget: Budget,
   ) {}
 
-  /** Parses the path in argument `i` and the value after it. */
-  static at({ args }: Call, i: number, budgetFor: (path: JsonPath) => Budget): Assignment {
-    const path = pathAt(args, i);
-    const parser = parserAt(args, i + 1);
-    return new Assignment(path, detach(parser.parse()), parser.height, budgetFor(path));
+  /** Parses the path and the value that follow the key in argument `i`. */
+  static at(call: Call, i: number, budgetFor: (path: JsonPath) => Budget): Assignment {
+    const path = pathAt(call.args, i + 1);
+    const parser = parserAt(call.args, i + 2);
+    return new Assignment(call, i, path, detach(parser.parse()), parser.height, budgetFor(path));
   }
 
-  matchesIn(root: Json): Json[] {
-    return atOnce(findMatches(root, this.path, this.budget));
+  get hasEarlyIndex(): boolean {
+    return this.budget.hasEarlyIndex;
+  }
+
+  /** @param isOptional as for `matchesOf` */
+  matchesIn(root: Json, isOptional = false): Json[] {
+    return matchesOf(this.call, this.i, root, this.path, this.budget, isOptional);
   }
 
   /**
-   * Assigns to the key at argument `i`, if that creates a deep path.
+   * Assigns to the key, if that creates a deep path.
    * @param action what happens to the values that exist
    * @returns undefined if there is nothing to create, or null if it would be nested too deeply
    */
-  createDeep(
-    call: Call,
-    i: number,
-    old: Json | undefined,
-    action: 'keep' | 'replace' | 'merge',
-  ): Json | undefined | null {
-    const { budget, height, path, value } = this;
+  createDeep(old: Json | undefined, action: 'keep' | 'replace' | 'merge'): Json | undefined | null {
+    const { budget, call, height, i, path, value } = this;
     if (old === undefined && !path.isSingle) return undefined;
-    const deep = deepPathOf(call, old ?? Json.empty(OBJECT), path, budget);
+    const deep = deepPathOf(call, i, old ?? Json.empty(OBJECT), path, budget);
     if (deep === undefined) return undefined;
     if (deep.depth + height > MAX_DEPTH) return null;
     const root = deep.write((found, match) => {
@@ -99,7 +102,8 @@ class Assignment {
       return action === 'merge' ? merged(found, value, budget) : value;
     });
     const addsOneMember = old !== undefined && path.isSingle && deep.missing.length === 1;
-    if (!addsOneMember) this.effect = effectOf(call, i, root, deep.matches, old && deep.missing);
+    if (!addsOneMember || this.hasEarlyIndex)
+      this.effect = effectOf(call, i, root, deep.matches, old && deep.missing);
     return root;
   }
 
@@ -124,7 +128,7 @@ class Assignment {
     if (typeof name !== 'object' || parent?.type !== OBJECT || keys.length + height > MAX_DEPTH)
       return undefined;
     const object = new Rewriter(parent, budget).keepUntil().add(value, name).finish();
-    return editMatches(root, [parent], () => object, budget);
+    return this.withEffect(editMatches(root, [parent], () => object, budget)!, [parent], [name]);
   }
 
   replace(root: Json, matches: Json[]): Json | undefined {
@@ -135,12 +139,19 @@ class Assignment {
       return this.value;
     };
     const replaced = editOutermost(root, matches, assign, this.budget);
-    return count === 0 ? undefined : replaced;
+    return count === 0 ? undefined : this.withEffect(replaced!, matches);
   }
 
   merge(root: Json, matches: Json[]): Json | undefined {
     const fitting = matches.filter((match) => this.fitsAt(match));
-    return fitting.length === 0 ? undefined : mergeMatches(root, fitting, this.value, this.budget);
+    if (fitting.length === 0) return undefined;
+    return this.withEffect(mergeMatches(root, fitting, this.value, this.budget), fitting);
+  }
+
+  /** Sets `effect`, if the path needs that. @returns the new root */
+  private withEffect(root: Json, matches: Json[], added?: Json[]): Json {
+    if (this.hasEarlyIndex) this.effect = effectOf(this.call, this.i, root, matches, added);
+    return root;
   }
 
   private fitsAt(match: Json): boolean {
@@ -171,8 +182,9 @@ export function set(call: Call): void {
     valueChanged(call, 1, document, 'json.set');
     reply.ok();
   } else {
-    const assignment = new Assignment(path, detach(value), parser.height, writeBudget(call, path));
-    conclude(call, document, assigned(call, document?.root, assignment, condition), assignment);
+    const budget = writeBudget(call, path);
+    const assignment = new Assignment(call, 1, path, detach(value), parser.height, budget);
+    conclude(call, document, assigned(document?.root, assignment, condition), assignment);
   }
 }
 
@@ -195,13 +207,12 @@ function requestOf({ args }: Call): Uint8Array[] {
 }
 
 function assigned(
-  call: Call,
   root: Json | undefined,
   assignment: Assignment,
   condition: SetOptions['condition'],
 ): Json | undefined {
   const action = condition === 'NX' ? 'keep' : 'replace';
-  const created = condition === 'XX' ? undefined : assignment.createDeep(call, 1, root, action);
+  const created = condition === 'XX' ? undefined : assignment.createDeep(root, action);
   if (created !== undefined) return created ?? raise(TOO_DEEP);
   if (root === undefined) return condition === 'XX' ? undefined : assignment.create();
   if (condition === 'NX' && !assignment.path.isSingle) throw NOT_STATIC;
@@ -240,12 +251,12 @@ function conclude(
 export function merge(call: Call): void {
   if (call.args.count > 4) throw SYNTAX_ERROR;
   const document = documentAt(call, call.write(1));
-  const patch = Assignment.at(call, 2, (path) => writeBudget(call, path));
-  conclude(call, document, patched(call, document?.root, patch), patch);
+  const patch = Assignment.at(call, 1, (path) => writeBudget(call, path));
+  conclude(call, document, patched(document?.root, patch), patch);
 }
 
-function patched(call: Call, root: Json | undefined, patch: Assignment): Json | undefined {
-  const created = patch.createDeep(call, 1, root, 'merge');
+function patched(root: Json | undefined, patch: Assignment): Json | undefined {
+  const created = patch.createDeep(root, 'merge');
   if (created !== undefined) return created ?? raise(TOO_DEEP);
   if (root === undefined) return patch.create();
   const matches = patch.matchesIn(root);
@@ -262,47 +273,57 @@ export function mset(call: Call): void {
   const shared = writeBudget(call, { isSingle: false });
   const changes = new Map<string, { i: number; document: JsonDocument | undefined; root: Json }>();
   const isDeep = createsDeepPaths(call);
-  /** With deep paths, each triplet that was applied is propagated as a JSON.SET. */
+  /** Whether to propagate each triplet that was applied as a JSON.SET. */
+  let needsEffects = isDeep;
   const effects: Requests = [];
   const wholeKeys: number[] = [];
   let isComplete = true;
   for (let i = 1; i < args.count; i += 3) {
     const document = documentAt(call, call.write(i));
-    const assignment = Assignment.at(call, i + 1, (path) =>
-      path.isSingle ? new Budget() : shared,
+    const assignment = Assignment.at(call, i, (path) =>
+      path.isSingle || call.isReplayed ? writeBudget(call, path) : shared,
     );
     const changed = changes.get(args.text(i))?.root;
     const now = changed ?? document?.root;
     // An earlier triplet may have created the key with a deep path.
     const before = document?.root ?? (isDeep ? now : undefined);
-    let root = assignment.createDeep(call, i, now, 'replace');
+    let root = assignment.createDeep(now, 'replace');
     if (root === null && now === undefined) throw TOO_DEEP;
-    if (root === undefined) root = appliedTo(before ?? assignment.create(), changed, assignment);
+    if (root === undefined)
+      root = appliedTo(before ?? assignment.create(), changed, assignment, args.count > 4);
+    needsEffects ||= assignment.hasEarlyIndex;
     isComplete &&= Boolean(root) && assignment.isComplete;
     if (!root) continue;
     changes.set(args.text(i), { i, document, root });
     if (assignment.path.keys?.length === 0) wholeKeys.push(i);
     if (assignment.effect.length > 0) effects.push(...assignment.effect);
-    else if (isDeep) effects.push(['JSON.SET', args.view(i), args.view(i + 1), args.view(i + 2)]);
+    else if (call.propagating)
+      effects.push(['JSON.SET', args.view(i), args.view(i + 1), args.view(i + 2)]);
   }
   for (const { document, root } of changes.values()) checkSize(call, root, document);
   for (const { i, document, root } of changes.values()) store(call, i, document, root);
   const ttls = wholeKeys.flatMap((i) => applyTtlRule(call, i));
-  if (isDeep || ttls.length > 0)
-    propagateAll(call, [...(isDeep ? effects : [requestOf(call)]), ...ttls]);
+  if (needsEffects || ttls.length > 0)
+    propagateAll(call, [...(needsEffects ? effects : [requestOf(call)]), ...ttls]);
   if (isComplete) reply.ok();
   else reply.nil();
 }
 
-/** @param changed the root after the earlier triplets, if they have changed it */
+/**
+ * @param changed the root after the earlier triplets, if they have changed it
+ * @param hasOthers whether the command has other triplets
+ */
 function appliedTo(
   first: Json,
   changed: Json | undefined,
   assignment: Assignment,
+  hasOthers: boolean,
 ): Json | undefined {
-  let matches = assignment.matchesIn(first);
+  // Without a match, a path that cannot name a new member fails the whole command.
+  const canAdd = typeof assignment.path.keys?.at(-1) === 'object';
+  let matches = assignment.matchesIn(first, hasOthers && canAdd);
   if (matches.length === 0) assignment.checkNew();
-  if (changed !== undefined) matches = assignment.matchesIn(changed);
+  if (changed !== undefined) matches = assignment.matchesIn(changed, true);
   const now = changed ?? first;
   return matches.length > 0 ? assignment.replace(now, matches) : assignment.add(now);
 }

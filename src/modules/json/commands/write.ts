@@ -4,20 +4,18 @@
  */
 
 import { valueChanged } from '../../../commands/declare/lookup.js';
-import { atOnce } from '../../../datastructs/work.js';
 import { Kind } from '../../../keyspace/kinds.js';
 import type { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import { DeepPath } from '../deep-paths.js';
 import { JsonDocument } from '../document.js';
 import { editMatches } from '../edit.js';
-import { findMatches } from '../path/evaluate.js';
 import type { JsonPath } from '../path/tree.js';
 import { ARRAY } from '../value/item.js';
 import type { Json } from '../value/json.js';
 import { Budget, MAX_DEPTH, MAX_DOCUMENT_BYTES } from '../value/limits.js';
 import { documentAt } from './arguments.js';
-import { createsDeepPaths, effectOf, propagateAll } from './dialects.js';
+import { createsDeepPaths, effectOf, matchesOf, propagateAll } from './dialects.js';
 import { NO_ARRAY, NO_KEY, NO_STRING, TOO_BIG, TOO_DEEP } from './errors.js';
 
 /**
@@ -55,15 +53,17 @@ export function store(
   valueChanged(call, i, document, event);
 }
 
-/** The places of a write, if it is to create any. */
+/** The places of a write to the key at argument `i`, if it is to create any. */
 export function deepPathOf(
   call: Call,
+  i: number,
   root: Json,
   path: JsonPath,
   budget: Budget,
 ): DeepPath | undefined {
-  const deep = createsDeepPaths(call) ? new DeepPath(root, path, budget) : undefined;
-  return deep?.depth ? deep : undefined;
+  if (!createsDeepPaths(call)) return undefined;
+  const deep = new DeepPath(root, path, budget, (start) => matchesOf(call, i, root, start, budget));
+  return deep.depth > 0 ? deep : undefined;
 }
 
 interface UpdateOptions {
@@ -97,9 +97,9 @@ export function update<Result>(
   if (document === undefined) throw NO_KEY;
   const { root } = document;
   const budget = writeBudget(call, path);
-  const deep = seed && deepPathOf(call, root, path, budget);
+  const deep = seed && deepPathOf(call, 1, root, path, budget);
   if (deep && deep.depth + seed.height > MAX_DEPTH) throw TOO_DEEP;
-  const matches = deep?.matches ?? atOnce(findMatches(root, path, budget));
+  const matches = deep?.matches ?? matchesOf(call, 1, root, path, budget);
   if (path.isLegacy && noMatch !== undefined && !deep && !matches.some(fits)) throw noMatch;
   const results: (Result | undefined)[] = matches.map(() => undefined);
   const edit = (value: Json, i: number) => {
@@ -108,7 +108,8 @@ export function update<Result>(
     results[i] = result;
     return changed;
   };
-  if (matches.length === 1 && !deep) {
+  const isDisputed = deep !== undefined || budget.hasEarlyIndex;
+  if (matches.length === 1 && !isDisputed) {
     const value = edit(matches[0]!, 0);
     if (value === matches[0]) return results;
     if (document.overwrite(matches[0]!, value))
@@ -120,7 +121,7 @@ export function update<Result>(
       : editMatches(root, matches, edit, budget)!;
     if (changed === root) return results;
     const effect =
-      deep || needsEffect?.() ? effectOf(call, 1, changed, matches, deep?.missing) : [];
+      isDisputed || needsEffect?.() ? effectOf(call, 1, changed, matches, deep?.missing) : [];
     store(call, 1, document, changed);
     propagateAll(call, effect);
   }

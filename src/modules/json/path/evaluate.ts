@@ -18,8 +18,17 @@ export function findMatches(root: Json, path: JsonPath, budget: Budget): Work<Va
 export function follow(from: Json, keys: readonly Key[], budget: Budget): Json | undefined {
   let value: Json | undefined = from;
   for (let i = 0; i < keys.length && value !== undefined; i++)
-    value = value.child(keys[i]!, budget);
+    value = childAt(value, keys[i]!, budget);
   return value;
+}
+
+/** The child that a name or an index in a path selects. */
+function childAt(container: Json, key: Key, budget: Budget): Json | undefined {
+  const child = container.child(key, budget);
+  if (child !== undefined || typeof key !== 'number' || key >= 0) return child;
+  if (container.type !== ARRAY || container.size === 0) return undefined;
+  budget.hasEarlyIndex = true;
+  return budget.clampsIndexes ? container.child(0, budget) : undefined;
 }
 
 /**
@@ -108,7 +117,7 @@ class Evaluation {
   private selectsOne(selector: Selector, container: Json, found: Json[]): boolean {
     if (selector.kind !== 'keys' || selector.keys.length !== 1) return false;
     this.budget.spend(2);
-    const child = container.child(selector.keys[0]!, this.budget);
+    const child = childAt(container, selector.keys[0]!, this.budget);
     if (child !== undefined) addMatch(found, child, this.budget);
     return true;
   }
@@ -118,7 +127,7 @@ class Evaluation {
     budget.spend(2);
     if (selector.kind === 'keys') {
       for (const key of selector.keys) {
-        const child = container.child(key, budget);
+        const child = childAt(container, key, budget);
         if (child !== undefined) addMatch(found, child, budget);
         if (budget.shouldYield(0)) yield;
       }

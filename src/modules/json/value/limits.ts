@@ -17,6 +17,10 @@ const STEP_BYTES = 64;
 export class Budget extends StepCounter {
   /** Whether the matches of a path must fit into the free heap. */
   limitsMatches = true;
+  /** Whether a path has had a negative index before the start of an array that is not empty. */
+  hasEarlyIndex = false;
+  /** Whether such an index selects the first element, as in Redis, instead of none. */
+  clampsIndexes = false;
 
   /**
    * @param name the name of the limit, for the error message

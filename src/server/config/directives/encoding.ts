@@ -11,6 +11,10 @@ const BYTES = { min: 0, max: LONG_MAX };
 export const JSON_DIALECTS = ['respd', 'redis-8', 'redisjson-2', 'valkey'] as const;
 export type JsonDialect = (typeof JSON_DIALECTS)[number];
 
+export function isRedisDialect(dialect: JsonDialect): boolean {
+  return dialect === 'redis-8' || dialect === 'redisjson-2';
+}
+
 export const encodingDirectives = {
   'hash-max-listpack-entries': integer(ELEMENTS, 512, {
     alias: 'hash-max-ziplist-entries',

@@ -10,6 +10,9 @@
  *  4. The base file.
  *
  * The last two prove nothing about one command, so its key is reported to the user.
+ *
+ * For an index before the start of an array, the last two do not count: respd 0.9.0 and older logged
+ * such writes unchanged, and loaded them with their own meaning. They keep it, and the key is reported.
  */
 import { join } from 'node:path';
 import type { Database } from '../../../keyspace/database.js';
@@ -17,7 +20,7 @@ import type { AofLoad } from '../../../persistence/aof/load.js';
 import type { Args } from '../../../resp/args.js';
 import { quoteBytes } from '../../../text/quote.js';
 import { type Command, CommandBit } from '../../api/command-table.js';
-import type { JsonDialect } from '../../api/config.js';
+import { isRedisDialect, type JsonDialect } from '../../api/config.js';
 import { keyPositions } from '../../api/keys.js';
 import type { JsonDispute, JsonWritersApi } from '../../api/loading.js';
 import { userData } from '../../log/user-data.js';
@@ -33,10 +36,14 @@ export class JsonWriters implements JsonWritersApi {
   private assumed: JsonDialect = 'respd';
   /** The server other than respd that may have written commands. Valkey stands for any. */
   private other: JsonDialect | undefined = 'valkey';
+  /** The Redis that may have written commands. Redis 8 stands for any. */
+  private redis: JsonDialect | undefined = 'redis-8';
   private isOldFile = false;
   private wasServedByRespd = false;
   /** The keys that an unproven meaning has changed, as `<database> <name>`. */
   private readonly uncertain = new Map<string, JsonDispute>();
+  /** The same for the keys in which an index has kept respd's meaning without proof. */
+  private readonly unclamped = new Set<string>();
 
   /** @param changedMs when the AOF was last changed */
   constructor(
@@ -46,7 +53,7 @@ export class JsonWriters implements JsonWritersApi {
   ) {}
 
   get isUncertain(): boolean {
-    return this.uncertain.size > 0;
+    return this.uncertain.size + this.unclamped.size > 0;
   }
 
   /** @param isOld whether it is a single-file AOF from before Redis 7. respd never writes one. */
@@ -58,6 +65,7 @@ export class JsonWriters implements JsonWritersApi {
   baseLoaded(base: DialectReader): void {
     const dialect = base.dialect(true);
     this.other = dialect === 'respd' || dialect === 'redis-8' ? undefined : dialect;
+    this.redis = dialect === base.writer && isRedisDialect(dialect) ? dialect : undefined;
     this.wasServedByRespd = this.other !== undefined && !this.isOldFile && this.hasOwnSave(base);
     this.assume(this.wasServedByRespd ? 'respd' : dialect);
   }
@@ -94,6 +102,13 @@ export class JsonWriters implements JsonWritersApi {
     return assumed;
   }
 
+  clampsIndexes(db: Database, key: string): boolean {
+    if (this.isOldFile) return isRedisDialect(this.assumed);
+    if (this.redis !== undefined && !this.load.isBetweenPositions)
+      this.unclamped.add(`${db.index} ${key}`);
+    return false;
+  }
+
   /**
    * Runs a command while some keys are uncertain. Only writes that had an effect are logged, so one that
    * an emptied document prevents shows that its writer had deleted that key.
@@ -126,17 +141,29 @@ export class JsonWriters implements JsonWritersApi {
 
   /** The warning for the user, if any key is uncertain. */
   get warning(): string | undefined {
-    const { assumed, other, uncertain } = this;
-    if (uncertain.size === 0) return undefined;
-    const keys = [...uncertain.keys()].slice(0, KEYS_SHOWN).map((id) => {
+    const { assumed, other, redis, uncertain, unclamped } = this;
+    const warnings = [
+      this.warningOf([...uncertain.keys()], assumed, assumed === 'respd' ? other : 'respd'),
+      this.warningOf([...unclamped], 'respd', redis),
+    ];
+    return warnings.filter((text) => text !== undefined).join(' ') || undefined;
+  }
+
+  private warningOf(
+    ids: string[],
+    loaded: JsonDialect,
+    alternative: JsonDialect | undefined,
+  ): string | undefined {
+    if (ids.length === 0) return undefined;
+    const keys = ids.slice(0, KEYS_SHOWN).map((id) => {
       const name = quoteBytes(Buffer.from(id.slice(id.indexOf(' ') + 1), 'latin1'));
       return `${userData(this.parts.config, name)} in database ${Number.parseInt(id, 10)}`;
     });
-    if (uncertain.size > KEYS_SHOWN) keys.push(`and ${uncertain.size - KEYS_SHOWN} more`);
+    if (ids.length > KEYS_SHOWN) keys.push(`and ${ids.length - KEYS_SHOWN} more`);
     return (
       `Check these JSON keys: ${keys.join(', ')}. Servers disagree on commands that changed them, and the AOF ` +
-      `does not show which server wrote those. They were loaded as with 'json-replay-dialect ${assumed}'. If they ` +
-      `are wrong, restart with 'json-replay-dialect ${assumed === 'respd' ? other : 'respd'}' before the AOF is ` +
+      `does not show which server wrote those. They were loaded as with 'json-replay-dialect ${loaded}'. If they ` +
+      `are wrong, restart with 'json-replay-dialect ${alternative}' before the AOF is ` +
       'rewritten. Once they are right, run BGREWRITEAOF. See docs/json.md.'
     );
   }

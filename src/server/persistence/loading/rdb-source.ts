@@ -42,8 +42,11 @@ export interface RdbLoadParts {
   loadFunctions(code: Buffer, replaces: boolean): string | undefined;
   /** Receives the modules' auxiliary data. */
   readonly moduleKeep: Pick<ModuleKeep, 'add'>;
-  /** Receives the dialect of the commands that follow the data. */
-  onDialect(dialect: JsonDialect): void;
+  /**
+   * Receives the dialect of the commands that follow the data.
+   * @param isProven see DialectReader.isProven; unchanged if omitted
+   */
+  onDialect(dialect: JsonDialect, isProven?: boolean): void;
 }
 
 export interface RdbLoadOptions {
@@ -125,7 +128,7 @@ export class RdbIntake {
         `${this.odd - ODD_KEYS_LOGGED} more warnings about keys were not logged.`,
       );
     this.parts.moduleKeep.add(this.moduleData);
-    this.parts.onDialect(this.dialects.dialect(false));
+    this.parts.onDialect(this.dialects.dialect(false), this.dialects.isProven);
     this.reportPosition();
   }
 

@@ -18,10 +18,9 @@ import { RdbFormat } from '../../../persistence/snapshot/rdb-format.js';
 import { StreamedRdb } from '../../../persistence/snapshot/streamed-rdb.js';
 import { REDIS_VERSION } from '../../../platform/version.js';
 import type { Clock } from '../../api/clock.js';
-import type { Config, JsonDialect } from '../../api/config.js';
+import type { Config } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
 import type { StreamPosition } from '../../api/replication/replication.js';
-import { dialectAuxFields } from './dialect.js';
 
 export interface RdbSettingsParts {
   readonly clock: Clock;
@@ -29,7 +28,8 @@ export interface RdbSettingsParts {
   readonly keyspace: Keyspace;
   readonly log: Log;
   usedBytes(): number;
-  jsonDialect(): JsonDialect;
+  /** The AUX fields that pass the JSON dialect on (dialect.ts). */
+  dialectFields(): [string, string][];
   /** The source code of all function libraries. */
   functions(): readonly Uint8Array[];
   /** Auxiliary data of modules. */
@@ -95,7 +95,7 @@ function settingsOf(
       ['ctime', String(Math.floor(clock.now() / 1000))],
       ['used-mem', String(usedBytes())],
       ...(isAofBase ? [] : positionAuxFields(parts.position())),
-      ...dialectAuxFields(parts.jsonDialect()),
+      ...parts.dialectFields(),
       ['aof-base', isAofBase ? '1' : '0'],
     ],
   };
