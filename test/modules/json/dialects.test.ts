@@ -1,5 +1,5 @@
 /** Replayed JSON writes have their writer's meaning, and respd's own mean the same everywhere. */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
@@ -338,6 +338,31 @@ describe('an index before the start', () => {
       const again = await load(dir, { 'json-replay-dialect': dialect });
       expect([documentsOf(again.server), again.reported]).toEqual([IN_RESPD, []]);
     },
+  );
+});
+
+test.each([
+  ['[0,10]', 'CLEAR k $[1]', 'SET k $[1] 0'],
+  ['{"a":[1.5,2.5]}', 'CLEAR k .a[*]', 'SET k $["a"] [0,0]'],
+  ['[0,10]', 'MERGE k $[1] {"a":1,"b":null}', 'SET k $[1] {"a":1}'],
+  ['[0,10]', 'MERGE k $[-1] null', 'SET k $[1] null'],
+  ['{"a":{"a":1},"b":{"a":2}}', 'CLEAR k $..a', 'SET k $ {"a":{},"b":{"a":0}}'],
+  ['[["a"]]', 'MERGE k $..[0] [1]', 'SET k $[0] [[1]]'],
+  ['[[[1],[2]]]', 'ARRPOP k $..* 0', 'SET k $[0] [[]]'],
+  ['[1,2,3]', 'DEL k $[0,0]', 'SET k $ [2,3]'],
+  // Redis accepts these as they are.
+  ['{"a":1,"b":{"a":2}}', 'CLEAR k $..a', 'CLEAR k $..a'],
+  ['[[0,10]]', 'CLEAR k $[0]', 'CLEAR k $[0]'],
+  ['[{"a":1}]', 'MERGE k $[0].a 2', 'MERGE k $[0].a 2'],
+  ['[0,10]', 'NUMINCRBY k $[*] 1', 'NUMINCRBY k $[*] 1'],
+])('in %s, JSON.%s is propagated as JSON.%s', async (document, write, wanted) => {
+  const dir = aofFolder(undefined);
+  const { server } = await load(dir);
+  const first = `JSON.SET k $ ${document}`;
+  for (const line of [first, `JSON.${write}`]) server.call(...line.split(' '));
+  await server.close();
+  expect(readFileSync(join(dir, 'appendonlydir', 'incr'), 'latin1')).toBe(
+    String(encoded('SELECT 0', first, `JSON.${wanted}`)),
   );
 });
 

@@ -8,7 +8,14 @@ import { Json } from '../value/json.js';
 import { Budget } from '../value/limits.js';
 import { doubleOf, isNumber, isTrue, JSON_FALSE, jsonNumber } from '../value/scalars.js';
 import { checkCount, documentAt, pathAt } from './arguments.js';
-import { effectOf, hasOtherMeaning, matchesOf, propagateAll } from './dialects.js';
+import {
+  effectOf,
+  hasOtherMeaning,
+  matchesOf,
+  mayBePacked,
+  overlap,
+  propagateAll,
+} from './dialects.js';
 import { NO_KEY } from './errors.js';
 import { store, writeBudget } from './write.js';
 
@@ -62,7 +69,9 @@ export function del(call: Call): void {
   if (!edit?.count) return;
   const { hasEarlyIndex, matches, root } = edit;
   if (root !== undefined && root.size > 0) {
-    const parents = hasEarlyIndex ? matches.map((match) => match.parent!) : undefined;
+    const elements = call.propagating ? matches.filter(({ parent }) => parent?.type === ARRAY) : [];
+    const isDisputed = hasEarlyIndex || overlap(document!.root, elements);
+    const parents = isDisputed ? matches.map((match) => match.parent!) : undefined;
     const effect = parents ? effectOf(call, 1, root, parents) : [];
     store(call, 1, document, root, 'json.del');
     propagateAll(call, effect);
@@ -91,7 +100,10 @@ export function clear(call: Call): void {
   }
   const { count, hasEarlyIndex, matches, root } = edit;
   if (count > 0) {
-    const effect = isDisputed || hasEarlyIndex ? effectOf(call, 1, root!, matches) : [];
+    const changed = call.propagating ? matches.filter((match) => cleared(match) !== match) : [];
+    const failsInRedis = changed.some(mayBePacked) || overlap(document.root, changed);
+    const effect =
+      isDisputed || hasEarlyIndex || failsInRedis ? effectOf(call, 1, root!, matches) : [];
     store(call, 1, document, root!);
     propagateAll(call, effect);
   }

@@ -10,14 +10,15 @@
  * Also, an index in a path that is before the start of its array selects the first element in every
  * Redis, and nothing in respd and Valkey.
  *
- * A replayed command has its writer's meaning. Where the meanings differ, or a deep path is
- * created, respd propagates the effect. It can therefore append to the AOF of any server.
+ * A replayed command has its writer's meaning. Where the meanings differ, a deep path is created, or
+ * Redis would fail, respd propagates the effect. It can therefore append to the AOF of any server.
  */
 import { atOnce } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
 import { ClientGate } from '../../../server/api/client.js';
 import { isRedisDialect, type JsonDialect } from '../../../server/api/config.js';
 import type { JsonDispute } from '../../../server/api/loading.js';
+import { editOutermost } from '../edit.js';
 import { MAX_PATH_LENGTH } from '../path/compile.js';
 import { findMatches } from '../path/evaluate.js';
 import type { JsonPath, Key } from '../path/tree.js';
@@ -25,6 +26,7 @@ import { ARRAY, viewOf } from '../value/item.js';
 import { Cursor, type Json } from '../value/json.js';
 import { Budget } from '../value/limits.js';
 import { Printer } from '../value/print.js';
+import { isNumber } from '../value/scalars.js';
 
 export type Requests = (string | Uint8Array)[][];
 
@@ -83,6 +85,26 @@ function isFromRedis(call: Call, i: number, canBeOwn: boolean): boolean {
 export function createsDeepPaths(call: Call): boolean {
   if (!call.server.config.values['json-auto-create-deep-paths']) return false;
   return !call.isReplayed || dialectOf(call) === 'redis-8';
+}
+
+/** From 8.4 on, Redis packs arrays of numbers, and refuses to clear or merge into their elements. */
+export function mayBePacked(match: Json): boolean {
+  return isNumber(match) && match.parent?.type === ARRAY;
+}
+
+/**
+ * Whether a match repeats or lies in another. Redis finds all matches first, and can fail halfway
+ * because its change of one has moved or removed another.
+ */
+export function overlap(root: Json, matches: readonly Json[]): boolean {
+  if (matches.length < 2) return false;
+  let outermost = 0;
+  const count = (value: Json) => {
+    outermost++;
+    return value;
+  };
+  editOutermost(root, matches, count, new Budget());
+  return outermost < matches.length;
 }
 
 export function propagateAll(call: Call, requests: Requests): void {

@@ -37,6 +37,8 @@ import {
   createsDeepPaths,
   effectOf,
   matchesOf,
+  mayBePacked,
+  overlap,
   propagateAll,
   type Requests,
 } from './dialects.js';
@@ -145,7 +147,11 @@ class Assignment {
   merge(root: Json, matches: Json[]): Json | undefined {
     const fitting = matches.filter((match) => this.fitsAt(match));
     if (fitting.length === 0) return undefined;
-    return this.withEffect(mergeMatches(root, fitting, this.value, this.budget), fitting);
+    const { budget, call, hasEarlyIndex, i, value } = this;
+    const result = mergeMatches(root, fitting, value, budget);
+    if (call.propagating && (hasEarlyIndex || matches.some(mayBePacked) || overlap(root, matches)))
+      this.effect = effectOf(call, i, result, fitting);
+    return result;
   }
 
   /** Sets `effect`, if the path needs that. @returns the new root */

@@ -15,7 +15,7 @@ import { ARRAY } from '../value/item.js';
 import type { Json } from '../value/json.js';
 import { Budget, MAX_DEPTH, MAX_DOCUMENT_BYTES } from '../value/limits.js';
 import { documentAt } from './arguments.js';
-import { createsDeepPaths, effectOf, matchesOf, propagateAll } from './dialects.js';
+import { createsDeepPaths, effectOf, matchesOf, overlap, propagateAll } from './dialects.js';
 import { NO_ARRAY, NO_KEY, NO_STRING, TOO_BIG, TOO_DEEP } from './errors.js';
 
 /**
@@ -120,8 +120,9 @@ export function update<Result>(
       ? deep.write((old, i) => edit(old ?? seed.value, i))
       : editMatches(root, matches, edit, budget)!;
     if (changed === root) return results;
-    const effect =
-      isDisputed || needsEffect?.() ? effectOf(call, 1, changed, matches, deep?.missing) : [];
+    const hasEffect =
+      call.propagating && (isDisputed || needsEffect?.() || overlap(root, matches.filter(fits)));
+    const effect = hasEffect ? effectOf(call, 1, changed, matches, deep?.missing) : [];
     store(call, 1, document, changed);
     propagateAll(call, effect);
   }
