@@ -235,3 +235,21 @@ describe.each(HOSTED_SERVICES)('under $title', (service) => {
     expect(warnings).toEqual([]);
   });
 });
+
+it.each([
+  ['elasticache-serverless', true],
+  ['elasticache-serverless 9.1', true],
+  ['elasticache', true],
+  ['redis 7.1', false],
+])('%s: whether a user whose rules name no channels can publish', async (emulate, can) => {
+  const { server } = await start(emulate, { user: ['a on nopass +@all', 'b on nopass +@all &b'] });
+  server.call('ACL', 'SETUSER', 'c', 'on', 'nopass', '+@all');
+  server.call('ACL', 'SETUSER', 'd', 'on', 'nopass', '+@all', '&d');
+  const client = await opened.client(server);
+  const allowed: boolean[] = [];
+  for (const user of 'abcd') {
+    await say(client, `AUTH ${user} any`);
+    allowed.push((await say(client, 'PUBLISH news x')) === ':0');
+  }
+  expect(allowed).toEqual([can, false, can, false]);
+});

@@ -37,6 +37,7 @@ import { ACL_CATEGORIES, type CommandTable } from '../command-table/command-tabl
 import type { Config } from '../config/config.js';
 import { bytesFromText, fromLatin1, toLatin1 } from '../config/config-text.js';
 import { type ConfigFiles, FileFailure } from '../config/host.js';
+import { isAmong } from '../config/server-versions.js';
 import { userData } from '../log/user-data.js';
 import type { Stats } from '../stats.js';
 import { readAclFile } from './acl-file.js';
@@ -148,7 +149,10 @@ export class Acl implements AclApi {
       (name) => this.roles.get(name),
       (text) => log.warning(fromLatin1(text)),
     );
-    const channelsByDefault = () => parts.config.values['acl-pubsub-default'] === 'allchannels';
+    // An emulated Redis 6 refuses a channel pattern for a new user. A service's default refuses nothing.
+    const channelsByDefault = () =>
+      this.context.channelsByDefault() ||
+      (this.context.channelsIfUnmentioned() && !isAmong(config.values.emulate!, 'redis 7.0'));
     this.commandContext = { ...this.context, channelsByDefault };
     this.log = new AclLog(() => config.values['acllog-max-len']);
     this.defaultUser = this.makeUser(DEFAULT_USER);
@@ -490,7 +494,11 @@ export class Acl implements AclApi {
     }
     const user = this.users.get(name);
     const draft = user?.draft() ?? new User(name, newSelector(this.commandContext));
-    this.applyRules(draft, words, 'SETUSER');
+    this.applyRules(
+      draft,
+      user ? words : withDefaultChannels(this.context, draft, words),
+      'SETUSER',
+    );
     const losesChannels = user !== undefined && mayLoseChannels(user, draft);
     this.parts.beforeChange();
     this.replace(name, draft);

@@ -52,7 +52,7 @@ export interface RuleContext {
   readonly commands: CommandIndex;
   /** Whether a new selector may use all channels (`acl-pubsub-default`). */
   channelsByDefault(): boolean;
-  /** Whether a configured user gets all channels if its line says nothing about them. */
+  /** Whether a new user gets all channels if its rules say nothing about them. */
   channelsIfUnmentioned(): boolean;
   role(name: string): RuleSet | undefined;
   /** Logs a warning for the administrator. */
@@ -70,7 +70,7 @@ export function newSelector(context: RuleContext): Selector {
   return new Selector(context.commands.all.length, context.channelsByDefault());
 }
 
-/** The words of a line in a configuration or ACL file, with the channels of an emulated Redis 6. */
+/** The rules of a new user, with the channels that the emulated server gives it by default. */
 export function withDefaultChannels(
   context: RuleContext,
   set: RuleSet,

@@ -5,7 +5,7 @@ import type { EmulatedServer } from './types/emulated-server.js';
 
 type Defaults = readonly (readonly [name: DirectiveName, text: string])[];
 
-const BEFORE_7: Defaults = [['acl-pubsub-default', 'allchannels']];
+const ALL_CHANNELS: Defaults = [['acl-pubsub-default', 'allchannels']];
 const FROM_7: Defaults = [['lua-enable-deprecated-api', 'no']];
 const FROM_VALKEY_8: Defaults = [
   ...FROM_7,
@@ -23,12 +23,14 @@ const FROM_VALKEY_8: Defaults = [
 
 export function emulatedDefaults(server: EmulatedServer | null): Defaults {
   if (server === null) return [];
-  const databases = server.service?.databases?.toString();
-  if (databases === undefined) return ofVersion(server);
-  return [...ofVersion(server), ['databases', databases], ['cluster-databases', databases]];
+  const { service } = server;
+  const defaults = [...ofVersion(server), ...(service?.allowsAllChannels ? ALL_CHANNELS : [])];
+  const databases = service?.databases?.toString();
+  if (databases === undefined) return defaults;
+  return [...defaults, ['databases', databases], ['cluster-databases', databases]];
 }
 
 function ofVersion(server: EmulatedServer): Defaults {
   if (isAmong(server, 'valkey 8.0')) return FROM_VALKEY_8;
-  return isAmong(server, 'redis 7.0') ? FROM_7 : BEFORE_7;
+  return isAmong(server, 'redis 7.0') ? FROM_7 : ALL_CHANNELS;
 }

@@ -23,6 +23,8 @@ export interface HostedService {
   readonly selectError?: string | undefined;
   /** Set if it has more databases than the 16 of Redis. */
   readonly databases?: number;
+  /** Whether `acl-pubsub-default` is `allchannels` in all its versions. */
+  readonly allowsAllChannels?: boolean;
   /** Set if a request's keys must share a slot: the commands that are exempt. */
   readonly oneSlotExcept?: string;
   readonly scriptsNeedKey?: boolean;
@@ -89,6 +91,8 @@ export const HOSTED_SERVICES: readonly HostedService[] = [
       'valkey 9.2 json bloom search',
     ],
     disabled: ELASTICACHE_DISABLED,
+    // ParameterGroups.Engine, which has it for Redis 6.2 and changes it for no later version; read 2027-01-04
+    allowsAllChannels: true,
   },
   {
     name: 'elasticache-serverless',
@@ -103,6 +107,7 @@ export const HOSTED_SERVICES: readonly HostedService[] = [
     // RedisConfiguration; read 2027-01-03
     ...CLUSTER_MODE,
     maxArguments: 39_999,
+    allowsAllChannels: true,
     // Users' reports, all from before Valkey 9:
     // https://github.com/taskforcesh/bullmq/issues/2787; 2024-09-26
     // https://github.com/redis/ioredis/issues/1892; 2025-01-23
