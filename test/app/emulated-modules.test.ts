@@ -119,3 +119,16 @@ it.each([
   const ask = await start(`${server} modules`);
   expect(await ask(line)).toContain(reply);
 });
+
+it.each([
+  ['redis 8.4 search', 'COMBINE RRF 2 YIELD_SCORE_AS s', ['__key', 's']],
+  ['redis 8.8 search', 'COMBINE LINEAR 2 WINDOW 5 YIELD_SCORE_AS s', ['__key', 's']],
+  ['redis 8.8 search', 'COMBINE RRF 2 YIELD_SCORE_AS __score', ['__key', '__score']],
+  ['redis 8.8 search', 'YIELD_SCORE_AS s', ['__key', '__score', 's']],
+  [undefined, 'COMBINE RRF 2 YIELD_SCORE_AS s', ['__key', '__score', 's']],
+])('%s: FT.HYBRID with %s has %j', async (server, options, names) => {
+  const ask = await start(server, 2);
+  const reply = await ask(`FT.HYBRID i SEARCH * VSIM @v $q ${options} LIMIT 0 1 PARAMS 2 q AAAA`);
+  const words = /results \[\[(.*?)]]/.exec(reply)![1]!.split(' ');
+  expect(words.filter((_, i) => i % 2 === 0)).toEqual(names);
+});

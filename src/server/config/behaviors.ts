@@ -95,6 +95,8 @@ const EMULATED_BEHAVIORS = {
   pastExpiryIsExpired: 'valkey 8.1',
   /** SORT refuses a weight that is empty, starts with white space or has a NUL byte. */
   strictSortWeights: 'redis 8.8, valkey 9.1',
+  /** FT.HYBRID has no `__score` if COMBINE gives the score another name. */
+  hybridScoreRenamed: 'redis 8.4',
 } satisfies Record<string, Versions>;
 
 /** Where the real servers differ from the version at which `redis-version` has always given a behavior. */

@@ -115,7 +115,9 @@ export class HybridCommand {
     const { request, pipeline } = this;
     const { clock } = request.call.server;
     if (this.batches) return yield* this.cursors(rankings);
-    const rows = yield* takeRows(this.piped(this.fused(rankings)), Infinity, request.budget);
+    const isRenamed = request.call.follows.hybridScoreRenamed && this.names.both !== undefined;
+    const flow = this.piped(this.fused(rankings), isRenamed);
+    const rows = yield* takeRows(flow, Infinity, request.budget);
     return {
       total_results: pipeline.total?.rows ?? rows.length,
       results: new Shown(rows.map((row) => row.properties)),
@@ -128,10 +130,13 @@ export class HybridCommand {
     return this.pipeline.stages([...OWN_PROPERTIES, ...Object.values(this.names)]);
   }
 
-  private piped(input: Rows): Rows {
-    const { pipeline, request } = this;
+  /** @param hidesScore whether to leave `__score` out even without LOAD, unless the request names it */
+  private piped(input: Rows, hidesScore = false): Rows {
+    const { names, pipeline, request } = this;
     const rows = chained(input, this.stages(), request.budget);
-    const hidden = OWN_PROPERTIES.filter((name) => pipeline.hasLoad && !pipeline.named.has(name));
+    const isAlias = Object.values(names).includes('__score');
+    const unasked = pipeline.hasLoad ? OWN_PROPERTIES : hidesScore && !isAlias ? ['__score'] : [];
+    const hidden = unasked.filter((name) => !pipeline.named.has(name));
     const hide = (row: Row) => {
       for (const name of hidden) row.delete(name);
       return true;
