@@ -132,3 +132,41 @@ it.each([
   const words = /results \[\[(.*?)]]/.exec(reply)![1]!.split(' ');
   expect(words.filter((_, i) => i % 2 === 0)).toEqual(names);
 });
+
+describe('ACL categories', () => {
+  /** @returns those of the requests that a user with these rules may send */
+  async function allowed(emulate: string | undefined, rules: string, requests: string[]) {
+    const { server } = await opened.start({ emulate, log, user: `u on nopass ~* ${rules}` });
+    const client = await opened.client(server);
+    await say(client, 'AUTH u any');
+    const replies = await Promise.all(requests.map((line) => say(client, line)));
+    return requests.filter((_, i) => !replies[i]!.startsWith('-NOPERM'));
+  }
+  const OF_INDEXES = ['FT.CREATE i SCHEMA t TAG', 'FT.INFO i', 'FT.EXPLAIN i *'];
+  const QUERIES = ['FT.SEARCH i *', 'FT.CURSOR DEL i 1'];
+  const ADMIN = ['FT._LIST', 'FT.CONFIG GET TIMEOUT'];
+  const OTHERS = ['JSON.GET k', 'CF.COMPACT k', 'TS.GET k'];
+  const ALL = [...OF_INDEXES, ...QUERIES, ...ADMIN, 'FT.DROPINDEX i', ...OTHERS, 'VCARD k'];
+
+  it.each([
+    ['+@read +@write', [...QUERIES, 'FT.DROPINDEX i', ...OTHERS]],
+    ['+@read', [...QUERIES, ...OTHERS]],
+    ['+@search -@admin -@dangerous', [...OF_INDEXES, ...QUERIES]],
+    ['+@admin', ADMIN],
+    ['+@slow', ['FT._LIST', 'FT.DROPINDEX i']],
+    ['+@fast', ['TS.GET k']],
+    ['+@all -@dangerous', ALL.filter((line) => line !== 'FT.DROPINDEX i')],
+  ])('in Redis 8, %s allows %j', async (rules, wanted) => {
+    expect(await allowed('redis 8.8 modules', rules, ALL)).toEqual(wanted);
+  });
+
+  it('follow the flags without emulate', async () => {
+    const wanted = ALL.filter((line) => !line.startsWith('FT.CONFIG'));
+    expect(await allowed(undefined, '+@read +@write', ALL)).toEqual(wanted);
+  });
+
+  it('do not include @vectorset in Redis 8.8', async () => {
+    const ask = await start('redis 8.8 modules');
+    expect(await ask('ACL SETUSER u +@vectorset')).toContain('Unknown command or category');
+  });
+});
