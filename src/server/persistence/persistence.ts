@@ -46,6 +46,7 @@ import { DumpPayloads } from './dump-payloads.js';
 import type { ReplayedScripts } from './loading/aof-source.js';
 import { DataLoader, type DataLoaderParts } from './loading/data-loader.js';
 import { Loading } from './loading/loading.js';
+import { NewerRedisNotice } from './loading/newer-redis.js';
 import type { RdbLoadParts } from './loading/rdb-source.js';
 import { ModuleKeep } from './module-keep.js';
 import { DiskCopies } from './own-copies.js';
@@ -399,6 +400,7 @@ export class Persistence implements PersistenceApi {
       keyspace,
       log,
       moduleKeep: this.moduleKeep,
+      newerRedis: new NewerRedisNotice(config, log),
       onDialect: (dialect, isProven = this.isJsonDialectProven) => {
         this.jsonDialect = dialect;
         this.isJsonDialectProven = isProven;

@@ -1,12 +1,12 @@
 /** Replayed JSON writes have their writer's meaning, and respd's own mean the same everywhere. */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { RespdServer } from '../../../src/index.js';
 import { encodeRequest } from '../../../src/resp/encode-request.js';
 import { JSON_DIALECTS } from '../../../src/server/config/directives/encoding.js';
 import { Opened } from '../../support/opened.js';
+import { aofFolder, masterWith, snapshot } from '../../support/other-server.js';
 import { ask } from '../../support/resp-client.js';
 import { seeded } from '../../support/seeded.js';
 import { until } from '../../support/wait.js';
@@ -43,26 +43,6 @@ function stateOf(server: RespdServer) {
   ];
 }
 
-/** An RDB file without keys or a checksum. */
-function snapshot(aux: object): Buffer {
-  const string = (text: string) => String.fromCharCode(text.length) + text;
-  const fields = Object.entries(aux).map((pair) => `\xfa${pair.map(string).join('')}`);
-  return Buffer.from(`REDIS0009${fields.join('')}\xff${'\0'.repeat(8)}`, 'latin1');
-}
-
-function aofFolder(aux: object | undefined, ...incr: (Buffer | string)[]): string {
-  const dir = opened.folder();
-  const path = (name: string) => join(dir, 'appendonlydir', name);
-  mkdirSync(path(''));
-  writeFileSync(path('base'), aux ? snapshot(aux) : '');
-  writeFileSync(path('incr'), incr.join(''));
-  writeFileSync(
-    path('appendonly.aof.manifest'),
-    'file base seq 1 type b\nfile incr seq 1 type i\n',
-  );
-  return dir;
-}
-
 const HISTORY = `#REPL:2:${'a'.repeat(40)}:0\r\n#POS:1:0:0\r\n`;
 
 async function load(dir: string, options = {}) {
@@ -92,7 +72,7 @@ test.each([
   [{ 'valkey-ver': '9.1.0', 'aof-base': '0' }, 'auto', REDIS_8],
   [undefined, 'auto', REDIS_8],
 ] as const)('an AOF with the base %j and the dialect %s', async (aux, dialect, wanted) => {
-  const dir = aofFolder(aux, WRITES);
+  const dir = aofFolder(opened, aux, WRITES);
   const server = await opened.server({ dir, appendonly: true, 'json-replay-dialect': dialect });
   expect(stateOf(server)).toEqual(wanted);
 });
@@ -122,11 +102,11 @@ describe('an AOF that another server began', () => {
     [{ ...OF_REDIS_7, 'redis-ver': '8.0.0' }, {}, []],
     [{ ...OF_REDIS_7, 'redis-ver': '7.2.6' }, {}, []],
   ])('with %j and %j reports the keys %j', async (aux, options, keys) => {
-    expect((await load(aofFolder(aux, WRITES), options)).reported).toEqual(keys);
+    expect((await load(aofFolder(opened, aux, WRITES), options)).reported).toEqual(keys);
   });
 
   test('names the directive, also to a program without a log', async () => {
-    const { text } = await load(aofFolder(OF_VALKEY, encoded('SELECT 3'), WRITES));
+    const { text } = await load(aofFolder(opened, OF_VALKEY, encoded('SELECT 3'), WRITES));
     expect(text).toMatch(/"cart" in database 3.*restart with 'json-replay-dialect respd'/);
     expect(process.emitWarning).toHaveBeenCalledWith(text, { code: 'RESPD_CHECK_DATA' });
   });
@@ -139,7 +119,7 @@ describe('an AOF that another server began', () => {
     [{ ...SAVED, ctime: '9000000000' }, VALKEY],
     [{}, VALKEY],
   ])('beside an RDB file with %j gives the same data at each start', async (aux, wanted) => {
-    const dir = aofFolder(OF_VALKEY, WRITES);
+    const dir = aofFolder(opened, OF_VALKEY, WRITES);
     writeFileSync(join(dir, 'dump.rdb'), snapshot(aux));
     for (let i = 0; i < 2; i++) {
       const { reported, server } = await load(dir);
@@ -157,7 +137,7 @@ describe('an AOF that another server began', () => {
     ['', HISTORY, VALKEY, ALL],
   ])('with commands between %j and %j', async (before, after, wanted, keys) => {
     const many = encoded(...Array(600).fill('SET a b'));
-    const dir = aofFolder(OF_VALKEY, before, many, WRITES, many, after);
+    const dir = aofFolder(opened, OF_VALKEY, before, many, WRITES, many, after);
     const { reported, server } = await load(dir);
     expect([stateOf(server), reported]).toEqual([wanted, keys]);
   });
@@ -171,12 +151,16 @@ describe('an AOF that another server began', () => {
     ['JSON.DEL k $.b', 'JSON.GET k', '{}'],
   ])('%s shows whether an emptied document was kept', async (write, read, wanted) => {
     const writes = encoded('SET other x', 'JSON.SET k $ {"a":1}', 'JSON.DEL k $.a', write);
-    const { reported, server } = await load(aofFolder(OF_REDIS_7, writes));
+    const { reported, server } = await load(aofFolder(opened, OF_REDIS_7, writes));
     expect([server.call(...read.split(' ')), reported]).toEqual([wanted, []]);
   });
 
   test('reports no key whose meanings agree, and none that this version has written', async () => {
-    const dir = aofFolder(OF_VALKEY, encoded('JSON.SET a $ [1,2,3]', 'JSON.ARRTRIM a $ -9 1'));
+    const dir = aofFolder(
+      opened,
+      OF_VALKEY,
+      encoded('JSON.SET a $ [1,2,3]', 'JSON.ARRTRIM a $ -9 1'),
+    );
     const { server } = await load(dir);
     for (const line of LINES) server.call(...line.split(' '));
     await server.close();
@@ -185,32 +169,8 @@ describe('an AOF that another server began', () => {
   });
 });
 
-/** A master that sends an empty snapshot with these AUX fields, and then what `send` gets. */
-async function masterWith(aux: object) {
-  const rdb = snapshot(aux);
-  let link: Socket | undefined;
-  const master = createServer((socket) => {
-    link = socket.on('error', () => {});
-    socket.on('data', (data) => {
-      for (const [name] of String(data).matchAll(/PING|PSYNC|REPLCONF(?!\s+\$3\s+ACK)/g)) {
-        if (name !== 'PSYNC') socket.write('+OK\r\n');
-        else
-          socket.write(
-            `+FULLRESYNC ${'a'.repeat(40)} 0\r\n$${rdb.length}\r\n${rdb.toString('latin1')}`,
-            'latin1',
-          );
-      }
-    });
-  });
-  await new Promise<void>((resolve) => opened.keep(master).listen(0, '127.0.0.1', resolve));
-  return {
-    port: (master.address() as AddressInfo).port,
-    send: (data: Buffer) => link!.write(data),
-  };
-}
-
 test("Valkey's stream keeps its meaning in a replica, its AOF and its own replica", async () => {
-  const master = await masterWith({ 'valkey-ver': '9.1.0' });
+  const master = await masterWith(opened, { 'valkey-ver': '9.1.0' });
   const replica = await replicaOf(master, { dir: opened.folder(), appendonly: true });
   const second = await replicaOf(replica);
   master.send(WRITES);
@@ -276,7 +236,7 @@ describe('an index before the start', () => {
     // respd 0.9.0, as a replica of Redis or as a master that has loaded Redis's data.
     [PASSED_ON, IF_UNPROVEN],
   ])('from a master with %j: in a replica, its AOF and its own replica', async (aux, wanted) => {
-    const master = await masterWith(aux);
+    const master = await masterWith(opened, aux);
     const replica = await replicaOf(master, { dir: opened.folder(), appendonly: true });
     const second = await replicaOf(replica);
     master.send(encoded(...COMMANDS));
@@ -293,7 +253,7 @@ describe('an index before the start', () => {
   ] as const)(
     'in an AOF with the base %j and the dialect %s',
     async (aux, dialect, wanted, keys) => {
-      const dir = aofFolder(aux, encoded(...COMMANDS));
+      const dir = aofFolder(opened, aux, encoded(...COMMANDS));
       for (let i = 0; i < 2; i++) {
         const { reported, server, text } = await load(dir, { 'json-replay-dialect': dialect });
         expect([documentsOf(server), reported]).toEqual([wanted, keys]);
@@ -307,7 +267,7 @@ describe('an index before the start', () => {
   test.each([{ 'valkey-ver': '9.1.0' }, { 'redis-ver': '7.2.6' }])(
     'from a master with %j, it selects nothing',
     async (aux) => {
-      const master = await masterWith(aux);
+      const master = await masterWith(opened, aux);
       const replica = await replicaOf(master);
       master.send(BOTH_WRITES);
       await expect.poll(() => documentsOf(replica)).toEqual(AFTER_BOTH);
@@ -316,7 +276,7 @@ describe('an index before the start', () => {
 
   test('between replication positions, it has the meaning of respd', async () => {
     const { reported, server } = await load(
-      aofFolder(OF_REDIS, HISTORY, BOTH_WRITES, '#POS:2:0:0\r\n'),
+      aofFolder(opened, OF_REDIS, HISTORY, BOTH_WRITES, '#POS:2:0:0\r\n'),
     );
     expect([documentsOf(server), reported]).toEqual([AFTER_BOTH, []]);
   });
@@ -330,7 +290,7 @@ describe('an index before the start', () => {
   test.each(['auto', 'redis-8'])(
     'from a client, it selects nothing (reloaded: %s)',
     async (dialect) => {
-      const dir = aofFolder(OF_REDIS);
+      const dir = aofFolder(opened, OF_REDIS);
       const { server } = await load(dir);
       await (await opened.client(server)).pipeline(COMMANDS.map((line) => line.split(' ')));
       expect(documentsOf(server)).toEqual(IN_RESPD);
@@ -356,7 +316,7 @@ test.each([
   ['[{"a":1}]', 'MERGE k $[0].a 2', 'MERGE k $[0].a 2'],
   ['[0,10]', 'NUMINCRBY k $[*] 1', 'NUMINCRBY k $[*] 1'],
 ])('in %s, JSON.%s is propagated as JSON.%s', async (document, write, wanted) => {
-  const dir = aofFolder(undefined);
+  const dir = aofFolder(opened, undefined);
   const { server } = await load(dir);
   const first = `JSON.SET k $ ${document}`;
   for (const line of [first, `JSON.${write}`]) server.call(...line.split(' '));

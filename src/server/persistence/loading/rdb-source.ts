@@ -16,7 +16,7 @@ import { NO_CODE_GENERATION } from '../../../platform/code-generation.js';
 import { quoteBytes } from '../../../text/quote.js';
 import { systemErrorText } from '../../../text/system-error.js';
 import type { Clock } from '../../api/clock.js';
-import type { Config, JsonDialect } from '../../api/config.js';
+import { type Config, isRedisDialect, type JsonDialect } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
 import type { LoadedHistory, StreamPosition } from '../../api/replication/replication.js';
 import { userData } from '../../log/user-data.js';
@@ -24,6 +24,7 @@ import type { FirstBase } from '../aof/first-base.js';
 import type { ModuleKeep } from '../module-keep.js';
 import { DialectReader } from '../rdb/dialect.js';
 import type { LoadOutcome, LoadSource } from './loading.js';
+import type { NewerRedisNotice } from './newer-redis.js';
 
 export interface RdbLoadParts {
   readonly clock: Clock;
@@ -32,6 +33,7 @@ export interface RdbLoadParts {
   readonly keyspace: Pick<Keyspace, 'databases'>;
   readonly log: Log;
   readonly moduleLoaders: ModuleLoaders;
+  readonly newerRedis: NewerRedisNotice;
   /** Whether DEBUG SET-SKIP-CHECKSUM-VALIDATION is on. */
   skipsChecksums(): boolean;
   /**
@@ -78,6 +80,8 @@ export class RdbIntake {
   /** Whether `rdb-repair-streams` has changed the data. */
   isRepaired = false;
   private empty = 0;
+  /** The AUX field `redis-ver`. */
+  private version = '';
   readonly dialects = new DialectReader();
   private odd = 0;
   private readonly unreadTypes = new Set<string>();
@@ -127,6 +131,7 @@ export class RdbIntake {
       this.parts.log.warning(
         `${this.odd - ODD_KEYS_LOGGED} more warnings about keys were not logged.`,
       );
+    if (isRedisDialect(this.dialects.writer)) this.parts.newerRedis.loaded(this.version);
     this.parts.moduleKeep.add(this.moduleData);
     this.parts.onDialect(this.dialects.dialect(false), this.dialects.isProven);
     this.reportPosition();
@@ -183,8 +188,10 @@ export class RdbIntake {
     const number = Number.parseInt(value, 10) || 0;
     this.dialects.take(name, value);
     if (name.startsWith('%')) log.notice(`RDB '${name}': ${value}`);
-    else if (name === 'redis-ver') log.notice(`Loading RDB produced by version ${value}`);
-    else if (name === 'ctime') {
+    else if (name === 'redis-ver') {
+      this.version = value;
+      log.notice(`Loading RDB produced by version ${value}`);
+    } else if (name === 'ctime') {
       const age = Math.max(0, Math.floor(clock.now() / 1000) - number);
       log.notice(`RDB age ${age} seconds`);
       if (history !== undefined) history.source ??= { rdbMs: number * 1000 };
