@@ -9,6 +9,7 @@ import type {
   UploadRoute,
 } from '../contract/routes.js';
 import type { SessionInfo } from '../contract/status.js';
+import { nameText } from './name-text.js';
 
 /** What a view knows about the session. */
 export interface Viewer {
@@ -41,15 +42,20 @@ export function el(
   return element;
 }
 
-/** Renders a key name or value: as text, or in hex if it is not UTF-8. */
+/** Renders a value: as text, or in hex if it is not UTF-8. */
 export function bytesElement(value: Shown) {
   if (typeof value === 'string') return el('code', {}, value);
   return el('code', { class: 'hex', title: 'These bytes are not valid UTF-8.' }, value.hex);
 }
 
-/** Like `bytesElement`, but elides the middle of a long name. */
+/** Renders the name of a key, field, member, channel or the like. */
+export function fullNameElement(name: Shown) {
+  return bytesElement(typeof name === 'string' ? nameText(name) : name);
+}
+
+/** Like `fullNameElement`, but elides the middle of a long name. */
 export function nameElement(name: Shown) {
-  const element = bytesElement(name === '' ? '""' : name);
+  const element = fullNameElement(name);
   const text = element.textContent ?? '';
   if (text.length > NAME_SHOWN)
     element.textContent = `${text.slice(0, NAME_SHOWN - NAME_END)}…${text.slice(-NAME_END)}`;

@@ -1,6 +1,6 @@
 /** The panel of the selected key: its name, metadata and actions, and the view of its type. */
 import type { KeyFacts } from '../../contract/values.js';
-import { ApiError, ask, bytesElement, el, NAME_SHOWN, nameElement } from '../dom.js';
+import { ApiError, ask, el, fullNameElement, NAME_SHOWN, nameElement } from '../dom.js';
 import * as format from '../format.js';
 import { MODULE_VIEWS } from '../modules/views.js';
 import { facts, integer, note, region } from '../parts.js';
@@ -44,10 +44,11 @@ export async function showValue(detail: HTMLElement, chosen: Chosen) {
     const editing = { ...chosen, onChanged };
     const { name, type } = about;
     const view = await viewOf(editing, type);
+    const fullName = fullNameElement(name);
     return [
       el('h2', {}, nameElement(name)),
-      (typeof name === 'string' ? name : name.hex).length > NAME_SHOWN &&
-        el('details', {}, el('summary', {}, 'Full name'), el('pre', {}, bytesElement(name))),
+      (fullName.textContent ?? '').length > NAME_SHOWN &&
+        el('details', {}, el('summary', {}, 'Full name'), el('pre', {}, fullName)),
       list.element,
       keyActions(editing, name, () => show(load), autoRefresh(chosen, element, type, showFacts)),
       ...view.map((part) => part ?? false),

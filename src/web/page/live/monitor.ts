@@ -1,6 +1,7 @@
 /** The Monitor tab: the commands that the server, or every node of its cluster, runs. */
 import { el, type Viewer } from '../dom.js';
 import * as format from '../format.js';
+import { INVISIBLE } from '../name-text.js';
 import { type Kind, LiveView, withCutNote } from './live-view.js';
 
 const ARGUMENT = /"((?:[^"\\]|\\.)*)"/g;
@@ -44,7 +45,7 @@ function readable(command: string) {
     .replace(ESCAPES, (escapes) => {
       try {
         const character = decodeURIComponent(escapes.replaceAll('\\x', '%'));
-        return /[\p{C}\p{Z}]/u.test(character) ? escapes : character;
+        return INVISIBLE.test(character) ? escapes : character;
       } catch {
         return escapes;
       }

@@ -1,6 +1,6 @@
 /** The Pub/Sub tab: subscribes to channels, patterns and shard channels, and publishes messages. */
 import type { ActiveChannel, SubscribeRequest } from '../../contract/live.js';
-import { act, bar, bytesElement, el, input, type Viewer } from '../dom.js';
+import { act, bar, bytesElement, el, fullNameElement, input, type Viewer } from '../dom.js';
 import * as format from '../format.js';
 import { activeChannels } from './channels.js';
 import { type Kind, LiveView, withCutNote } from './live-view.js';
@@ -14,9 +14,9 @@ const KIND: Kind<'subscribe'> = {
     el(
       'span',
       {},
-      bytesElement(channel),
+      fullNameElement(channel),
       isShard && el('small', { class: 'note' }, ' shard'),
-      pattern !== undefined && el('small', { class: 'note' }, ' via ', bytesElement(pattern)),
+      pattern !== undefined && el('small', { class: 'note' }, ' via ', fullNameElement(pattern)),
     ),
     withCutNote(bytesElement(message), length !== undefined && format.bytes(length)),
   ],

@@ -1,6 +1,6 @@
 /** The views of Bloom and cuckoo filters, count-min sketches, top-k lists and t-digests. */
 import type { FilterInfo, TopList } from '../../contract/modules.js';
-import { ask, bar, bytesElement, el, input, table } from '../dom.js';
+import { ask, bar, el, fullNameElement, input, table } from '../dom.js';
 import * as format from '../format.js';
 import { type Chosen, facts, integer, note, region, submitButton } from '../parts.js';
 
@@ -93,7 +93,7 @@ export async function topKView(chosen: Chosen) {
 function topTable({ items, total }: TopList) {
   const rows = items.map(({ count, item }, i) => [
     String(i + 1),
-    bytesElement(item),
+    fullNameElement(item),
     integer(count),
   ]);
   const list = table(
@@ -179,7 +179,7 @@ function lookup({ db, failed, key }: Chosen, describe: (count: string) => string
   const find = async () => {
     const item = field.value;
     const { count } = await ask('lookup', { db, key, item });
-    return [el('p', {}, bytesElement(item || '""'), ` ${describe(count)}`)];
+    return [el('p', {}, fullNameElement(item), ` ${describe(count)}`)];
   };
   return [
     el('h3', {}, 'Lookup'),

@@ -1,6 +1,6 @@
 /** The view of a time series: its settings, chart, labels, compaction rules and latest samples. */
 import type { SeriesInfo } from '../../contract/modules.js';
-import { ask, bytesElement, el, table } from '../dom.js';
+import { ask, el, fullNameElement, table } from '../dom.js';
 import { type Chosen, facts, integer, keyLink, LIVE, region, select } from '../parts.js';
 import { seriesChart } from './series-chart.js';
 import { durationText, guessUnit, timeText, UNITS } from './time-unit.js';
@@ -49,7 +49,7 @@ function details({ db }: Chosen, { labels, latest, rules, source }: SeriesInfo, 
         ['Label', ''],
         ['Value', ''],
       ],
-      labels.map((label) => label.map(bytesElement)),
+      labels.map((label) => label.map(fullNameElement)),
       'The series has no labels.',
     ),
     el('h3', {}, 'Compaction rules'),

@@ -1,6 +1,6 @@
 /** An index's definition, progress and failures. The panel refreshes while the index is being built. */
 import type { IndexInfo, SchemaField } from '../../contract/search.js';
-import { ask, bytesElement, el, nameElement, table, type Viewer } from '../dom.js';
+import { ask, bytesElement, el, fullNameElement, nameElement, table, type Viewer } from '../dom.js';
 import * as format from '../format.js';
 import { facts, integer, keyLink, region } from '../parts.js';
 
@@ -66,8 +66,8 @@ function content(info: IndexInfo) {
       ],
       info.fields.map(({ identifier, name, options, type }) => [
         JSON.stringify(identifier) === JSON.stringify(name)
-          ? bytesElement(name)
-          : el('span', {}, bytesElement(identifier), ' AS ', bytesElement(name)),
+          ? fullNameElement(name)
+          : el('span', {}, fullNameElement(identifier), ' AS ', fullNameElement(name)),
         type,
         el('code', {}, options.map(optionText).join(', ')),
       ]),

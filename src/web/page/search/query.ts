@@ -5,7 +5,7 @@ import type {
   SearchPage,
   SearchRequest,
 } from '../../contract/search.js';
-import { ask, bar, bytesElement, el, input, table, type Viewer } from '../dom.js';
+import { ask, bar, bytesElement, el, fullNameElement, input, table, type Viewer } from '../dom.js';
 import * as format from '../format.js';
 import { COMPONENT_TYPES, encodeVector } from '../modules/typed-vector.js';
 import { integer, keyLink, note, pagedRegion, select, submitButton } from '../parts.js';
@@ -95,7 +95,7 @@ function results({ documents, ms, offset, total }: SearchPage, vectorFields: Sch
     return el(
       'div',
       {},
-      name !== '$' && el('span', { class: 'note' }, bytesElement(name), ': '),
+      name !== '$' && el('span', { class: 'note' }, fullNameElement(name), ': '),
       shown,
     );
   };

@@ -1,5 +1,5 @@
 /** The Slow log tab: the newest entries of SLOWLOG, in a cluster from all nodes. */
-import { ask, bytesElement, el, table, type Viewer } from '../dom.js';
+import { ask, el, fullNameElement, table, type Viewer } from '../dom.js';
 import * as format from '../format.js';
 import { problemLines } from '../parts.js';
 import { poll } from './poll.js';
@@ -17,7 +17,7 @@ export function showSlowLog(main: HTMLElement, viewer: Viewer) {
     ({ entries, problems }) => {
       const rows = entries.map(({ address, command, name, node, time, usec }) => [
         format.usec(usec),
-        el('span', {}, ...command.flatMap((arg) => [bytesElement(arg), ' '])),
+        el('span', {}, ...command.flatMap((arg) => [fullNameElement(arg), ' '])),
         ...(isCluster ? [node] : []),
         new Date(time * 1000).toLocaleString(),
         `${address} ${name}`,

@@ -3,6 +3,7 @@ import type { Preview } from '../../contract/common.js';
 import type { Ref, VersionedRequest } from '../../contract/values.js';
 import { act, bytesElement, el } from '../dom.js';
 import * as format from '../format.js';
+import { nameText } from '../name-text.js';
 import { region } from '../parts.js';
 import { contentView } from './content.js';
 import { withDates } from './dates.js';
@@ -19,7 +20,8 @@ export function previewCell(editing: Editing, ref: Ref, preview: Preview) {
   const { compression, isCut, size, start } = preview;
   const msgpack = isCut ? undefined : decodeMsgpack(start ?? '');
   const isMsgpack = msgpack?.isLikely;
-  const text = previewText(preview, isMsgpack ? msgpack.text : format.json(start));
+  const shown = isName(ref) && typeof start === 'string' ? nameText(start) : start;
+  const text = previewText(shown, isCut, isMsgpack ? msgpack.text : format.json(shown));
   if (!isCut && typeof start === 'string') return text;
   if (!isMsgpack) text.classList.add('cut');
   if (!isCut && isPickle(start)) replaceWithPickle(text, start);
@@ -33,8 +35,18 @@ export function previewCell(editing: Editing, ref: Ref, preview: Preview) {
   return el('div', {}, start !== undefined && text, open);
 }
 
+/** Whether it is a field or a member, rather than a value. */
+function isName(ref: Ref): boolean {
+  if (ref.type === 'stream') return (ref.position ?? 0) % 2 === 0;
+  return ref.type === 'hash' ? ref.part === 'name' : ref.type === 'set' || ref.type === 'zset';
+}
+
 /** @param decoded the indented text of a msgpack or JSON value, which is shown in place of its bytes */
-function previewText({ isCut, start }: Preview, decoded: string | undefined): HTMLElement {
+function previewText(
+  start: Preview['start'],
+  isCut: boolean,
+  decoded: string | undefined,
+): HTMLElement {
   const text = decoded === undefined ? bytesElement(start ?? '') : el('pre', {}, decoded);
   const isWholeText = !isCut && (decoded !== undefined || typeof start === 'string');
   if (isWholeText) text.replaceChildren(...withDates(text.textContent ?? ''));
