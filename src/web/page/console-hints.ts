@@ -48,7 +48,7 @@ export function consoleHints(field: HTMLInputElement) {
     withHint(({ begun, completions }) => {
       const word = commonStart(completions);
       if (word.length > begun.length) complete(field.value, begun, word);
-      else if (completions.length === 0) element.focus();
+      else element.focus();
     });
   });
   return { element, update };

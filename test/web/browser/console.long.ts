@@ -42,6 +42,15 @@ describeUi('the console', (ui) => {
     await field.press('Tab');
     await expect.poll(isInForm).toBe(false);
     expect(await field.inputValue()).toBe('SET mode e');
+    for (const line of ['GET', 'ge']) {
+      await field.fill(line);
+      await field.press('Tab');
+      if (line === 'ge') await page.getByRole('button', { name: 'getdel' }).waitFor();
+      await expect.poll(isInForm).toBe(false);
+      expect(await field.inputValue()).toBe(line);
+    }
+    await page.keyboard.press('Tab');
+    expect(await page.evaluate('document.activeElement.className')).toBe('key');
     await run('PING');
     expect(await page.locator('.hints').innerText()).toBe('');
   });
