@@ -1,6 +1,7 @@
 /** The replication counters of INFO stats. CONFIG RESETSTAT resets them. */
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
 import { RateSampler } from '../server/rate-sampler.js';
+import { RecentEvents } from '../server/recent-events.js';
 
 export class ReplicationCounters {
   /** `sync_full` */
@@ -8,6 +9,8 @@ export class ReplicationCounters {
   /** `sync_partial_ok` and `sync_partial_err`. */
   partialSyncs = 0;
   refusedPartialSyncs = 0;
+  /** `served` leaves out backups, which announce no port. */
+  readonly recentFullSyncs = new RecentEvents(['served', 'after_refusal', 'received']);
   /** Bytes received from the master and sent to replicas, including snapshots. */
   inputBytes = DOUBLE_FIELD;
   outputBytes = DOUBLE_FIELD;
@@ -30,6 +33,7 @@ export class ReplicationCounters {
     this.fullSyncs = 0;
     this.partialSyncs = 0;
     this.refusedPartialSyncs = 0;
+    this.recentFullSyncs.reset();
     this.inputBytes = 0;
     this.outputBytes = 0;
     this.inputRate.reset();

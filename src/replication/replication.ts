@@ -165,6 +165,7 @@ export class Replication implements ReplicationApi, ServerPart {
       applier,
       dropReplicas,
       countRead,
+      () => this.counters.recentFullSyncs.record('received', parts.clock.monotonicNow()),
       this.failover,
     );
     const { replicaof } = config.values;

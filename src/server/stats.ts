@@ -8,6 +8,7 @@ import { DOUBLE_FIELD } from '../datastructs/double-field.js';
 import { ownString } from '../text/own-string.js';
 import type { ServerStats } from './api/server.js';
 import { RateSampler } from './rate-sampler.js';
+import { RecentEvents } from './recent-events.js';
 
 /** The maximum number of distinct error codes tracked, since a script can invent any number. */
 const ERROR_CODES_MAX = 128;
@@ -67,6 +68,8 @@ export class Stats implements ServerStats {
   deniedChannels = 0;
   deniedCertificates = 0;
   clientOutputLimitDisconnections = 0;
+  /** The same disconnections, by the class of the client. */
+  readonly recentDrops = new RecentEvents(['normal', 'replica', 'pubsub']);
   queryBufferLimitDisconnections = 0;
   // Rates sampled by the cron: per second, except `turnDuration`, which is per turn.
   readonly commandRate = new RateSampler();
@@ -159,6 +162,7 @@ export class Stats implements ServerStats {
     this.commandMicros = 0;
     this.longestTurnMicros = 0;
     this.clientOutputLimitDisconnections = 0;
+    this.recentDrops.reset();
     this.queryBufferLimitDisconnections = 0;
     this.mostCommandsInTurn = 0;
     this.cronMicros = 0;

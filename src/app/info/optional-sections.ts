@@ -1,5 +1,6 @@
 /** INFO tls, threads, hotkeys and limits, which are listed by default only where they apply. */
 import { machineMemory } from '../../server/config/machine-memory.js';
+import { mostClients } from '../../server/network/open-files.js';
 import type { InfoSection } from './context.js';
 
 export const tlsSection: InfoSection = {
@@ -49,11 +50,19 @@ export const hotKeysSection: InfoSection = {
 export const limitsSection: InfoSection = {
   name: 'limits',
   shown: 'asked',
-  write(out, { config, heap, pauses }): void {
+  write(out, { clock, config, heap, pauses, replication, stats }): void {
     const { usableBytes } = machineMemory();
     out.add('usable_memory', Number.isFinite(usableBytes) ? usableBytes : 0);
     out.add('js_heap_full', heap.writeRefusal === undefined ? 0 : 1);
     out.add('clients_paused', pauses.has('client') ? 1 : 0);
     out.add('masterauth_set', config.values.masterauth ? 1 : 0);
+    const most = mostClients();
+    out.add('maxclients_limit', Number.isFinite(most) ? most : 0);
+    for (const [name, events] of [
+      ['dropped', stats.recentDrops],
+      ['full_syncs', replication.counters.recentFullSyncs],
+    ] as const)
+      for (const { count, kind, secondsAgo } of events.ofLastDay(clock.monotonicNow()))
+        out.add(`${name}_${kind}`, `last_day=${count},seconds_ago=${secondsAgo}`);
   },
 };

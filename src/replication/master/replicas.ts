@@ -102,7 +102,7 @@ export class Replicas implements ReplicasApi {
   }
 
   resync(client: ClientApi, id: string, offset: number): void {
-    const { counters, log, stream } = this.parts;
+    const { clock, counters, log, stream } = this.parts;
     const replica = this.prepare(client as Client);
     const { name } = replica;
     const reason = whyFullSync(stream, id, offset);
@@ -118,7 +118,10 @@ export class Replicas implements ReplicasApi {
           'replication offset.',
       );
     }
-    if (reason !== 'it asks for all') counters.refusedPartialSyncs++;
+    if (reason !== 'it asks for all') {
+      counters.refusedPartialSyncs++;
+      counters.recentFullSyncs.record('after_refusal', clock.monotonicNow());
+    }
     this.beginFullSync(replica);
   }
 
@@ -161,8 +164,9 @@ export class Replicas implements ReplicasApi {
   }
 
   private beginFullSync(replica: Replica): void {
-    const { counters, requestFullSync, stream } = this.parts;
+    const { clock, counters, requestFullSync, stream } = this.parts;
     counters.fullSyncs++;
+    if (replica.facts.port !== 0) counters.recentFullSyncs.record('served', clock.monotonicNow());
     this.add(replica);
     if (!stream.isOpen) this.createBacklog();
     requestFullSync(replica);

@@ -33,6 +33,8 @@ export interface ConnectionParts {
   facts(): ReplicaFacts;
   /** Counts bytes received during a full sync. */
   onRead(bytes: number): void;
+  /** Called when the master has agreed to a full sync. */
+  onFullSync(): void;
   /** Reports whether the master has accepted the PSYNC. FAILOVER waits for this. */
   onAnswer(isAccepted: boolean): void;
 }
@@ -187,6 +189,7 @@ export class MasterConnection {
         return;
       case 'full':
         this.parts.onAnswer(true);
+        this.parts.onFullSync();
         this.beginSync(end.from, rest);
     }
   }

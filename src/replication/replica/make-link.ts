@@ -42,6 +42,7 @@ export function makeLink(
   applier: StreamApplier,
   dropReplicas: () => void,
   onRead: (bytes: number) => void,
+  onFullSync: () => void,
   failover: { readonly state: FailoverState; answered(isAccepted: boolean): void },
 ): MasterLink {
   const { clock, config, dial, guard, log, persistence } = parts;
@@ -68,6 +69,7 @@ export function makeLink(
     onAnswer: (isAccepted) => failover.answered(isAccepted),
     makeId: () => parts.randomHex(20),
     onRead,
+    onFullSync,
     random: () => parts.random(),
   });
 }

@@ -28,6 +28,7 @@ import { FAIR_BYTES, type OutputBudget } from './output-budget.js';
 import {
   type OutputLimitValues,
   OutputWatch,
+  outputClassOf,
   outputLimitOf,
   UNLIMITED_BYTES,
 } from './output-limits.js';
@@ -205,6 +206,7 @@ export class OutputControl {
   private logEnd(client: Client, done: string): void {
     const { clock, log, stats } = this.parts;
     stats.clientOutputLimitDisconnections++;
+    stats.recentDrops.record(outputClassOf(client.flags), clock.monotonicNow());
     log.warning(`Client ${clientInfo(client, clock.monotonicNow())} ${done}`);
   }
 

@@ -28,15 +28,19 @@ export interface OutputLimitValues {
 }
 
 /**
- * The limit for a client's class. The master and monitors count as normal clients, but a monitor's
- * event stream over HTTP is limited like a subscriber's.
+ * The master and monitors count as normal clients, but a monitor's event stream over HTTP is limited
+ * like a subscriber's.
  */
-export function outputLimitOf(values: OutputLimitValues, flags: number): OutputLimit {
+export function outputClassOf(flags: number): keyof OutputLimitValues {
   const isReplica = (flags & (ClientFlag.Replica | ClientFlag.Monitor)) === ClientFlag.Replica;
-  if ((flags & ClientFlag.Master) !== 0) return values.normal;
-  if (isReplica) return values.replica;
+  if ((flags & ClientFlag.Master) !== 0) return 'normal';
+  if (isReplica) return 'replica';
   const isStream = (flags & REST_MONITOR) === REST_MONITOR;
-  return isStream || (flags & ClientFlag.Pubsub) !== 0 ? values.pubsub : values.normal;
+  return isStream || (flags & ClientFlag.Pubsub) !== 0 ? 'pubsub' : 'normal';
+}
+
+export function outputLimitOf(values: OutputLimitValues, flags: number): OutputLimit {
+  return values[outputClassOf(flags)];
 }
 
 /** Tracks how long one client has been over its soft limit. */

@@ -19,9 +19,14 @@ export function openFileLimit(): number {
   return softLimit('open files') ?? Number.POSITIVE_INFINITY;
 }
 
+/** The highest `maxclients` that the limit allows. */
+export function mostClients(): number {
+  return openFileLimit() - RESERVED_FILES;
+}
+
 /** Redis's error if `maxclients` cannot be this high, otherwise undefined. */
 export function maxClientsRefusal(maxClients: number): string | undefined {
-  const most = openFileLimit() - RESERVED_FILES;
+  const most = mostClients();
   if (maxClients <= most) return undefined;
   return (
     'The operating system is not able to handle the specified number of clients, ' +

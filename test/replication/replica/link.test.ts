@@ -87,6 +87,7 @@ beforeEach(() => {
     fullSync: { config, disk: nodeDisk, log, now: () => clock.now(), takeover: fakeTakeover() },
     makeId: () => 'c'.repeat(40),
     onAnswer: () => {},
+    onFullSync() {},
     onRead() {},
     random: () => 1,
   });
