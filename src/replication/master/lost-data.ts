@@ -91,7 +91,8 @@ export class LostData {
     const effect = this.isYielding
       ? 'Writes are refused until a failover, for at most repl-timeout.'
       : 'If you have restored it on purpose, set replica-refuse-empty-master to no on that ' +
-        'replica. Otherwise follow "Promoting the replica" in docs/replication.md.';
+        'replica until it has synced, and then set it back. Otherwise follow "Promoting the ' +
+        'replica" in docs/replication.md.';
     if (this.throttle.allows(effect))
       this.parts.log.warning(
         `This master has started without data that replica ${address} keeps. ${effect}`,

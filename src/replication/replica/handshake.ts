@@ -95,8 +95,8 @@ const REJECTED: HandshakeEnd = { kind: 'rejected' };
 const LOST_DATA =
   'Refusing to sync with a master that has restarted without the data of this replica. If you ' +
   'have restored the master on purpose, discard this data with CONFIG SET ' +
-  'replica-refuse-empty-master no. Otherwise follow "Promoting the replica" in ' +
-  'docs/replication.md.';
+  'replica-refuse-empty-master no, and set it back after the sync. Otherwise follow ' +
+  '"Promoting the replica" in docs/replication.md.';
 const FULL_RESYNC = /^\+FULLRESYNC ([0-9a-zA-Z]{40}) (\d+)$/;
 const CONTINUE = /^\+CONTINUE(?:\s+([0-9a-zA-Z]{40}))?\s*$/;
 /** Replies to PING that only mean that AUTH is needed. The handshake continues. */

@@ -75,7 +75,7 @@ const PIECE_BYTES = 32 * 1024;
 
 export const EMPTY_MASTER =
   'Refusing a full sync from an empty master, which would delete all keys here. To allow it, ' +
-  'CONFIG SET replica-refuse-empty-master no.';
+  'CONFIG SET replica-refuse-empty-master no, and set it back after the sync.';
 
 export class Takeover {
   constructor(private readonly parts: TakeoverParts) {}

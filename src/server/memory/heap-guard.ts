@@ -360,6 +360,7 @@ export class HeapGuard implements HeapGate {
 
   private get remedy(): string {
     const doubled = Math.ceil((2 * this.parts.gauge.limitBytes) / 1024 ** 2);
-    return `Raise Node's limit, for example with NODE_OPTIONS=--max-old-space-size=${doubled}`;
+    const where = this.parts.isReplica() ? '' : ' here and on any replicas';
+    return `Raise Node's limit${where}, for example with NODE_OPTIONS=--max-old-space-size=${doubled}`;
   }
 }
