@@ -1,5 +1,6 @@
 /** The form of a check: a pure function of the readings, which yields what it finds at one node. */
 
+import { addressText } from '../text/host-port.js';
 import type { Problem } from '../text/problem.js';
 import type { Failure, Reading } from './reading.js';
 import type { Finding, Severity } from './report.js';
@@ -34,6 +35,8 @@ export function warningIf(isProblem: boolean): Severity {
 
 /** Ends a cure whose CONFIG SET must outlast a restart. */
 export const KEEP_SETTING = 'Make the same change in the configuration file.';
+/** Takes its place for a setting that a replica needs once it has been promoted. */
+export const EVERYWHERE = `Send the replicas the same CONFIG SET. ${KEEP_SETTING}`;
 /** Ends the cure of a finding that comes from a counter of INFO. */
 export const RESET_COUNT =
   '`CONFIG RESETSTAT` clears this finding, and all other counters of INFO.';
@@ -41,6 +44,15 @@ export const RESET_COUNT =
 /** Follows the advice to start a master again. */
 export const ONLY_WITH_DATA =
   'Before you start a master, make sure that it has its data on disk, because its replicas will copy whatever it loads.';
+
+/** The address of a replica's master, and its reading if the doctor has one. */
+export function masterOf(
+  replica: Reading,
+  all: readonly Reading[],
+): { address: string; reading: Reading | undefined } {
+  const address = addressText(replica.text('master_host'), replica.text('master_port'));
+  return { address, reading: all.find((node) => node.address === address) };
+}
 
 /** Whether a cluster or Sentinels decide which node is the master. */
 export function failsOver(node: Reading, all: readonly Reading[]): boolean {

@@ -8,6 +8,7 @@ import { ACCESS } from './checks/access.js';
 import { CLUSTER } from './checks/cluster.js';
 import { DISK } from './checks/disk.js';
 import { FAILURES } from './checks/failures.js';
+import { FULL_SYNCS } from './checks/full-syncs.js';
 import { LOAD } from './checks/load.js';
 import { MEMORY } from './checks/memory.js';
 import { REPLICATION } from './checks/replication.js';
@@ -15,7 +16,7 @@ import { SENTINEL } from './checks/sentinel.js';
 import { type Failure, Reading, Unread } from './reading.js';
 import type { DoctorReport, Finding, Severity, Skipped } from './report.js';
 
-const CHECKS = [DISK, MEMORY, CLUSTER, SENTINEL, REPLICATION, LOAD, ACCESS].flat();
+const CHECKS = [DISK, MEMORY, CLUSTER, SENTINEL, REPLICATION, LOAD, FULL_SYNCS, ACCESS].flat();
 export const CHECK_IDS: readonly string[] = [
   ...new Set([...FAILURES, ...CHECKS].map(({ id }) => id)),
 ];

@@ -35,6 +35,13 @@ export interface Group {
   readonly sentinels: readonly Fields[];
 }
 
+/** How often something has happened in the last day. */
+export interface Recent {
+  readonly count: number;
+  /** The age of the latest case, or -1. */
+  readonly secondsAgo: number;
+}
+
 export class Reading {
   /** By request, such as `ACL LIST`. A refusal is an Error. */
   readonly replies = new Map<string, Reply>();
@@ -105,6 +112,19 @@ export class Reading {
   /** A field of another reply in the format of INFO. */
   field(request: string, name: string): string | undefined {
     return infoField(parseInfo(`# Reply\r\n${this.reply(request)}`), name);
+  }
+
+  /** A field of INFO limits. Only respd has them, and each release may have more. */
+  limit(name: string): string | undefined {
+    return this.has('INFO limits') ? this.field('INFO limits', name) : undefined;
+  }
+
+  /** @returns undefined if the server does not record when that happens */
+  recent(name: string): Recent | undefined {
+    const line = this.limit(name);
+    if (line === undefined) return undefined;
+    const parts = infoParts(line);
+    return { count: Number(parts['last_day']), secondsAgo: Number(parts['seconds_ago']) };
   }
 
   config(name: string): string | undefined {

@@ -93,6 +93,43 @@ onBoth((servers) => {
     );
   });
 
+  ofRespd('more and more connections, up to the limit of open files and beyond', async () => {
+    const port = await freePort();
+    const start = (files: string, maxclients: string) =>
+      ServerProcess.limited(
+        `-n ${files}`,
+        opened.folder(),
+        ...['--port', `${port}`, '--maxclients', maxclients],
+      );
+    const cureAt = async (clients: number) => {
+      while (Number(/connected_clients:(\d+)/.exec(await text(admin, 'INFO'))[1]) < clients)
+        await text(await opened.client({ port }), 'PING');
+      return (await finding({ port }, 'warning connections')).cure;
+    };
+    const first = start('214', '100');
+    let [admin] = await opened.process(first);
+    expect(await cureAt(95)).toContain('`CONFIG SET maxclients 150`');
+    expect(await text(admin, 'CONFIG SET maxclients 150')).toBe('+OK');
+    await expectHealthy({ port }, 1);
+    const cure = await cureAt(145);
+    expect(cure).not.toContain('CONFIG SET');
+    const [, files, maxclients] = /open files to at least (\d+).*`maxclients (\d+)`/.exec(cure);
+    await first.kill();
+    [admin] = await opened.process(start(files, maxclients));
+    expect(await cureAt(290)).toContain('`CONFIG SET maxclients 600`');
+    expect(await text(admin, 'CONFIG SET maxclients 600')).toBe('+OK');
+  });
+
+  test('a Sentinel is not told to send CONFIG, which it lacks', async () => {
+    const sentinel = await servers.start('sentinel resolve-hostnames no', 'maxclients 3');
+    const others = [await opened.client(sentinel), await opened.client(sentinel)];
+    await finding(sentinel, 'critical connections');
+    for (const client of others) client.close();
+    const { cure } = await finding(sentinel, 'notice connections');
+    expect(cure).toContain('limit of open files');
+    expect(cure).not.toContain('CONFIG');
+  });
+
   test('no password', async () => {
     // An address for documentation, which the server cannot bind.
     const server = await servers.start('bind 127.0.0.1 -192.0.2.1');

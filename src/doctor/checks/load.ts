@@ -1,18 +1,10 @@
 /**
- * Checks of slow commands, connections and full syncs. A counter of INFO does not say when it grew,
- * so it alone gives no warning.
+ * Checks of slow commands, connections and dropped clients. A counter of INFO does not say when it
+ * grew, so it alone gives no warning.
  */
-import {
-  type Check,
-  DAY_SECONDS,
-  durationText,
-  found,
-  HOUR_SECONDS,
-  KEEP_SETTING,
-  RESET_COUNT,
-  warningIf,
-} from '../check.js';
-import { itemsOf } from '../reading.js';
+import { type Check, durationText, EVERYWHERE, found, RESET_COUNT, warningIf } from '../check.js';
+import { itemsOf, type Reading } from '../reading.js';
+import { RAISE_REPLICA_LIMIT } from './full-syncs.js';
 
 const RECENT_SECONDS = 15 * 60;
 const SLOW_MS = 100;
@@ -23,8 +15,24 @@ const HAS_SUBCOMMANDS = /^(ACL|CLIENT|CLUSTER|CONFIG|DEBUG|FUNCTION|MEMORY|SCRIP
 const RUNS_IN_SLICES =
   /^(FT\.(SEARCH|AGGREGATE|HYBRID|CURSOR|PROFILE)|TS\.\w*RANGE|JSON\.M?GET|VSIM|AROP|ARGREP|RESTORE)$/;
 const BLOCKED_MS = 1000;
-/** Full syncs beyond the first of each replica. */
-const EXTRA_SYNCS = 3;
+const NEAR_SHARE = 0.9;
+/** More than a server needs for itself, besides one for each client. */
+const OTHER_FILES = 1000;
+/** By the classes of `client-output-buffer-limit`. */
+const DROPPED = {
+  replica: [
+    'replicas',
+    `A replica then needs a full sync. To prevent that, ${RAISE_REPLICA_LIMIT}`,
+  ],
+  pubsub: [
+    'subscribers',
+    'A subscriber loses messages. Make it read faster, or give it room for a burst with `CONFIG SET client-output-buffer-limit "pubsub SIZE SIZE 60"`. If no message may be lost, use a stream.',
+  ],
+  normal: [
+    'ordinary clients',
+    'An ordinary client must read its replies sooner, or ask for less at a time.',
+  ],
+} as const;
 
 export const LOAD: readonly Check[] = [
   {
@@ -70,16 +78,15 @@ export const LOAD: readonly Check[] = [
         node.number('maxclients'),
         node.number('rejected_connections'),
       ];
-      const isNear = open >= 0.9 * maxclients;
+      const isNear = open >= NEAR_SHARE * maxclients;
       if (!isNear && !(rejected > 0)) return;
       const message = `Connections: ${open} of maxclients ${maxclients}. Rejected so far, for that limit or by protected mode: ${rejected}.`;
-      const raise =
-        node.role === 'sentinel'
-          ? 'raise maxclients in the configuration file, and restart this Sentinel.'
-          : `send \`CONFIG SET maxclients ${2 * maxclients}\`. ${KEEP_SETTING}`;
+      const raise = moreClients(node, open, maxclients);
+      // A Sentinel has no CONFIG command.
+      const reset = node.role === 'sentinel' ? '' : ` ${RESET_COUNT}`;
       const cure = isNear
         ? `Look for leaked connections in \`CLIENT LIST\`. If all are needed, ${raise}`
-        : `There is room now. If that was a peak of load that can return, ${raise} ${RESET_COUNT}`;
+        : `There is room now. If that was a peak of load that can return, ${raise}${reset}`;
       yield found(warningIf(isNear), [message, cure], {
         open,
         maxclients,
@@ -93,31 +100,35 @@ export const LOAD: readonly Check[] = [
     *find(node) {
       const clients = node.number('client_output_buffer_limit_disconnections');
       if (!(clients > 0)) return;
-      const message = `Clients or replicas that were disconnected at their output buffer limit: ${clients}. A subscriber loses messages when that happens.`;
-      const cure = `The server log names them. Make a subscriber read faster, or give it room for a burst with \`CONFIG SET client-output-buffer-limit "pubsub SIZE SIZE 60"\`. ${KEEP_SETTING} If no message may be lost, use a stream. ${RESET_COUNT}`;
+      const isRecorded = node.recent('dropped_replica') !== undefined;
+      const classes = Object.entries(DROPPED)
+        .map(([kind, [noun, cure]]) => ({ kind, noun, cure, ...node.recent(`dropped_${kind}`) }))
+        .filter(({ count }) => count !== 0);
+      if (classes.length === 0) return;
+      const counts = classes.map(
+        ({ count, noun, secondsAgo = 0 }) =>
+          `${noun}: ${count}, the latest ${durationText(secondsAgo)} ago`,
+      );
+      const message = isRecorded
+        ? `Clients were disconnected for their output buffers in the last day (${counts.join('; ')}).`
+        : `Clients or replicas that were disconnected at their output buffer limit: ${clients}. This server does not report which, or when.`;
+      const cures = classes.map(({ cure }) => cure).join(' ');
+      const keep = cures.includes('CONFIG SET') ? ` ${EVERYWHERE}` : '';
+      const flags = isRecorded ? '' : ', with flags=S for a replica and flags=P for a subscriber';
+      const cure = `The server log names them${flags}. ${cures}${keep} ${RESET_COUNT}`;
       yield found('notice', [message, cure], { clients });
     },
   },
-  {
-    id: 'full-syncs',
-    on: 'master',
-    *find(node) {
-      const replicas = node.lines('replication', 'slave');
-      const [syncs, refused] = [node.number('sync_full'), node.number('sync_partial_err')];
-      const uptimeSeconds = node.number('uptime_in_seconds');
-      const isOften = (count: number, perSeconds: number) =>
-        count - replicas.length >=
-        Math.max(EXTRA_SYNCS, replicas.length + 1, uptimeSeconds / perSeconds);
-      // A backup with `--rdb` counts as a full sync too, but announces no port.
-      const isSyncing = replicas.some(({ port, state }) => state !== 'online' && port !== '0');
-      if (!isOften(isSyncing ? syncs : refused, DAY_SECONDS)) return;
-      const message = `There have been ${syncs} full syncs in ${durationText(uptimeSeconds)}, ${refused} of them in place of a partial sync. Replicas: ${replicas.length}.`;
-      const cure = `Replicas that were restarted or replaced need no cure. Otherwise send \`CONFIG SET repl-backlog-size SIZE\` and \`CONFIG SET client-output-buffer-limit "replica SIZE SIZE 60"\`, with sizes above the present settings, and above the amount that clients write during a full sync. ${KEEP_SETTING} ${RESET_COUNT}`;
-      yield found(warningIf(isOften(isSyncing ? syncs : refused, HOUR_SECONDS)), [message, cure], {
-        syncs,
-        refused,
-        uptimeSeconds,
-      });
-    },
-  },
 ];
+
+/** A server refuses a `maxclients` for which it may not open enough files. */
+function moreClients(node: Reading, open: number, maxclients: number): string {
+  const wanted = 2 * maxclients;
+  const raiseLimit = `raise the process's limit of open files to at least ${wanted + OTHER_FILES} (LimitNOFILE under systemd, --ulimit nofile in Docker, otherwise ulimit -n), put \`maxclients ${wanted}\` into the configuration file`;
+  if (node.role === 'sentinel') return `${raiseLimit}, and restart this Sentinel.`;
+  const restart = `${raiseLimit}, send \`SHUTDOWN SAVE\`, and start the server again. Do that on the replicas first.`;
+  const most = Number(node.limit('maxclients_limit')) || wanted;
+  const allowed = Math.min(wanted, most);
+  if (allowed <= maxclients || open >= NEAR_SHARE * allowed) return restart;
+  return `send \`CONFIG SET maxclients ${allowed}\`. ${EVERYWHERE} If a server refuses that number, ${restart}`;
+}

@@ -2,7 +2,16 @@
 import { clientBuffers, fragmentation } from '../../commands/server/memory-doctor.js';
 import { adviceOfLimit, fittingMaxmemory } from '../../server/config/advice.js';
 import { formatMemory, humanBytes } from '../../text/memory-units.js';
-import { type Check, found, KEEP_SETTING, MB, RESET_COUNT, warningIf } from '../check.js';
+import {
+  type Check,
+  EVERYWHERE,
+  found,
+  KEEP_SETTING,
+  MB,
+  masterOf,
+  RESET_COUNT,
+  warningIf,
+} from '../check.js';
 import type { Reading } from '../reading.js';
 
 const NEAR_SHARE = 0.9;
@@ -16,7 +25,6 @@ const MUCH_BYTES = 100 * MB;
 const MACHINE_SHARE = 0.8;
 /** A replica of a full cache is about as large as its master, and can be slightly larger. */
 const REPLICA_SHARE = 1.1;
-const EVERYWHERE = `Send the replicas the same CONFIG SET. ${KEEP_SETTING}`;
 const RAISE = '`CONFIG SET maxmemory SIZE`, with a size that fits the machine';
 const EVICT_ANY = '`CONFIG SET maxmemory-policy allkeys-lru`';
 const EVICT_NONE = '`CONFIG SET maxmemory-policy noeviction`';
@@ -37,10 +45,10 @@ export const MEMORY: readonly Check[] = [
     id: 'heap-refuses',
     on: 'master',
     *find(node) {
-      if (!node.isRespd || node.field('INFO limits', 'js_heap_full') !== '1') return;
+      if (!isHeapFull(node)) return;
       const limitBytes = node.number('js_heap_limit');
       const message = `Writes are refused with OOM: Node's heap of ${humanBytes(limitBytes)} is nearly full.`;
-      const cure = `Delete keys that are no longer needed. To raise the limit instead, send \`SHUTDOWN SAVE\`, and start the server with \`NODE_OPTIONS=--max-old-space-size=${Math.ceil((2 * limitBytes) / MB)}\` in its environment, if the machine has that many MB.`;
+      const cure = `Delete keys that are no longer needed. To raise the limit instead, ${raiseHeap(2 * limitBytes)} Do that first on each replica whose js_heap_limit in INFO is lower than that, one at a time, because a replica exits when its master's data does not fit.`;
       yield found('critical', [message, cure], { limitBytes });
     },
   },
@@ -97,6 +105,18 @@ export const MEMORY: readonly Check[] = [
     },
   },
   {
+    id: 'replica-too-small',
+    on: 'replica',
+    *find(node, all) {
+      const limitBytes = node.number('js_heap_limit');
+      const masterBytes = masterOf(node, all).reading?.number('js_heap_limit') ?? 0;
+      if (!(masterBytes > limitBytes) || !isHeapFull(node)) return;
+      const message = `Node's heap of ${humanBytes(limitBytes)} is nearly full, and the master's is ${humanBytes(masterBytes)}. This replica will exit if the data grows much more.`;
+      const cure = `To raise its limit, ${raiseHeap(masterBytes)}`;
+      yield found('warning', [message, cure], { limitBytes, masterBytes });
+    },
+  },
+  {
     id: 'maxmemory-too-high',
     on: 'server',
     *find(node) {
@@ -104,6 +124,7 @@ export const MEMORY: readonly Check[] = [
       const totalBytes = node.number('total_system_memory') || Number.POSITIVE_INFINITY;
       const usableBytes =
         (node.isRespd && Number(node.field('INFO limits', 'usable_memory'))) || totalBytes;
+      if (!Number.isFinite(usableBytes)) return;
       const figures = { maxmemory, usableBytes };
       const cure = limitCure(node, fittingMaxmemory(usableBytes));
       // A server that swaps has more data than resident memory.
@@ -171,6 +192,14 @@ function limitCure(node: Reading, fittingBytes: number): string {
   if (usage(node).usedBytes < fittingBytes)
     return `Send ${send}. At that limit, ${effect}. ${KEEP_SETTING}`;
   return `The data is already larger than the ${humanBytes(fittingBytes)} that fit. Give the server more memory, or delete what is no longer needed and then send ${send}. Above that limit, ${effect}. ${KEEP_SETTING}`;
+}
+
+function isHeapFull(node: Reading): boolean {
+  return node.isRespd && node.field('INFO limits', 'js_heap_full') === '1';
+}
+
+function raiseHeap(limitBytes: number): string {
+  return `send \`SHUTDOWN SAVE\`, and start the server with \`NODE_OPTIONS=--max-old-space-size=${Math.ceil(limitBytes / MB)}\` in its environment from now on, if the machine has that many MB.`;
 }
 
 function policyOf(node: Reading): string {

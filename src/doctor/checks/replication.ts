@@ -6,11 +6,13 @@ import { humanBytes } from '../../text/memory-units.js';
 import {
   type Check,
   durationText,
+  EVERYWHERE,
   type Found,
   failsOver,
   found,
   KEEP_SETTING,
   MB,
+  masterOf,
   ONLY_WITH_DATA,
   RESET_COUNT,
   warningIf,
@@ -21,6 +23,7 @@ import type { Failure, Reading } from '../reading.js';
 const FOLLOW_NEW_MASTER =
   'Send the other replicas, and the old master when it runs, `REPLICAOF HOST PORT` with the address of the promoted replica. Finally send `CONFIG REWRITE` to every server that has a configuration file, so that it keeps its new role.';
 
+const GUARD = 'replica-refuse-empty-master';
 /** The default of `min-replicas-max-lag`. */
 const LAG_SECONDS = 10;
 /** The default soft limit of a replica's output buffer. */
@@ -41,7 +44,7 @@ export const REPLICATION: readonly Check[] = [
       const needed = Number.isNaN(good) ? 0 : Number(node.config('min-replicas-to-write'));
       if (!(good < needed)) return;
       const message = `${refused}: ${good} replicas are in sync, and min-replicas-to-write is ${needed}.`;
-      const cure = `Bring the replicas back. If writes may be accepted with fewer copies until then, send \`CONFIG SET min-replicas-to-write ${good}\`.`;
+      const cure = `Bring the replicas back. If writes may be accepted with fewer copies until then, send \`CONFIG SET min-replicas-to-write ${good}\`, and when they are back, \`CONFIG SET min-replicas-to-write ${needed}\`.`;
       yield found('critical', [message, cure], { good, needed });
     },
   },
@@ -71,7 +74,7 @@ export const REPLICATION: readonly Check[] = [
     on: 'replica',
     *find(node, all, failures) {
       if (node.text('master_link_status') !== 'down' || node.text('replica_keeps_data')) return;
-      const master = addressText(node.text('master_host'), node.text('master_port'));
+      const master = masterOf(node, all).address;
       const error = node.text('master_sync_error');
       const downSeconds = node.number('master_link_down_since_seconds');
       const figures = { master, downSeconds };
@@ -81,7 +84,7 @@ export const REPLICATION: readonly Check[] = [
           isRefusing ? 'critical' : 'notice',
           [
             `This replica is connecting to ${master}, or receiving its data.${isRefusing ? ' Reads get MASTERDOWN meanwhile.' : ''}`,
-            'Wait.',
+            'Wait, unless the doctor also reports full-syncs.',
           ],
           figures,
         );
@@ -99,10 +102,11 @@ export const REPLICATION: readonly Check[] = [
       if (node.text('replica_keeps_data') !== '1') return;
       const keep = node.isInCluster
         ? "To keep this replica's data instead, send it `CLUSTER FAILOVER FORCE`."
-        : `To keep this replica's data instead, first remove the master from any Sentinels, as the manual describes. Then send one such replica \`REPLICAOF NO ONE\`. ${FOLLOW_NEW_MASTER}`;
+        : `To keep this replica's data instead, first remove the master from any Sentinels, as the manual describes. Then send one such replica \`REPLICAOF NO ONE\`. ${FOLLOW_NEW_MASTER} Then let those Sentinels monitor the promoted replica.`;
+      const guard = node.has('CONFIG GET') ? node.config(GUARD) : 'PRESENT-VALUE';
       yield found('critical', [
         'This replica does not sync, because its master has restarted with less data.',
-        `If you have restored the master on purpose, send this replica \`CONFIG SET replica-refuse-empty-master no\`, which discards its data. ${keep}`,
+        `If you have restored the master on purpose, send this replica \`CONFIG SET ${GUARD} no\`, which discards its data. When its INFO shows master_link_status:up, send it \`CONFIG SET ${GUARD} ${guard}\`, so that it is protected again. ${keep}`,
       ]);
     },
   },
@@ -147,10 +151,13 @@ export const REPLICATION: readonly Check[] = [
       } else if (node.text('replica_diverged') === undefined && errors > 0) {
         const cure = node.isInCluster
           ? `${remove}. To force a full sync, stop this replica, move its RDB file away, and start it again.`
-          : `${remove}. To force a full sync, send \`REPLICAOF NO ONE\` and \`REPLICAOF ${node.text('master_host')} ${node.text('master_port')}\`. ${RESET_COUNT}`;
+          : `${remove}. To force a full sync, send \`REPLICAOF NO ONE\` and \`REPLICAOF ${node.text('master_host')} ${node.text('master_port')}\`.`;
         yield found(
           'warning',
-          [`This replica has failed ${errors} of its master's commands, ${differs}`, cure],
+          [
+            `This replica has failed ${errors} of its master's commands, ${differs}`,
+            `${cure} A full sync does not clear this finding, and the log shows whether one has followed the last error. ${RESET_COUNT}`,
+          ],
           { errors },
         );
       }
@@ -168,10 +175,10 @@ export const REPLICATION: readonly Check[] = [
       const message =
         'This master has replicas, but neither save points nor an AOF. If it restarts, it is empty, and its replicas may then delete their data too.';
       const withoutDisk = node.isRespd
-        ? ' If the data must stay off the disk, send every node `CONFIG SET replica-refuse-empty-master restarted` instead. Without Sentinels or a cluster, each restart of the master then needs you to promote a replica, which serves old data until then.'
+        ? ` If the data must stay off the disk, send \`CONFIG SET ${GUARD} restarted\` instead, which only respd has. Without Sentinels or a cluster, each restart of the master then needs you to promote a replica, which serves old data until then.`
         : '';
       const send = isCache ? 'A cache needs no cure. If the data must survive, send' : 'Send';
-      const cure = `${send} \`CONFIG SET appendonly yes\`.${withoutDisk} ${KEEP_SETTING} Do not restart before that CONFIG SET has finished writing the AOF.`;
+      const cure = `${send} \`CONFIG SET appendonly yes\`.${withoutDisk} ${EVERYWHERE} Do not restart before that CONFIG SET has finished writing the AOF.`;
       if (!isGuarded(node, all))
         yield found(warningIf(!isCache && !isForDevelopment), [message, cure], { replicas });
     },
@@ -205,7 +212,7 @@ function linkCure(
     return `If the master is down, wait for the failover, and do not promote a replica by hand. If no failover happens, run the doctor again. ${ONLY_WITH_DATA}`;
   if (state === 'absent')
     return `The doctor cannot connect to the master either. If Sentinels monitor it, run the doctor on a Sentinel instead. Otherwise start the master again. ${ONLY_WITH_DATA} If the master is lost, promote a replica with \`REPLICAOF NO ONE\`. ${FOLLOW_NEW_MASTER}`;
-  return `${isUp ? 'The master answers the doctor. ' : ''}This replica's log has the cause. If the login is refused, send \`CONFIG SET masterauth PASSWORD\`. ${KEEP_SETTING} Otherwise check ${isUp ? '' : 'the master and '}the network.`;
+  return `${isUp ? 'The master answers the doctor. ' : ''}This replica's log has the cause. If the login is refused, send \`CONFIG SET masterauth PASSWORD\`. ${KEEP_SETTING} If the connection is lost during a full sync, the master's log has the cause. Otherwise check ${isUp ? '' : 'the master and '}the network.`;
 }
 
 /** `master_sync_in_progress` is also 1 after a refused login, and 0 while the master delays a sync. */
@@ -213,8 +220,7 @@ function isSyncing(replica: Reading, all: readonly Reading[]): boolean {
   if (replica.number('master_sync_read_bytes') > 0) return true;
   const isNew = replica.number('master_link_down_since_seconds') < 0;
   if (isNew && replica.number('master_current_sync_attempts') <= 1) return true;
-  const address = addressText(replica.text('master_host'), replica.text('master_port'));
-  const master = all.find((node) => node.address === address);
+  const master = masterOf(replica, all).reading;
   return (master?.lines('replication', 'slave') ?? []).some(
     ({ port, state }) => port === replica.text('tcp_port') && state !== 'online',
   );
@@ -243,6 +249,6 @@ function isGuarded(master: Reading, all: readonly Reading[]): boolean {
   const history = master.text('master_replid');
   const replicas = all.filter((node) => node !== master && node.text('master_replid') === history);
   return (replicas.length > 0 ? replicas : [master]).some(
-    (node) => (node.config('replica-refuse-empty-master') ?? 'no') !== 'no',
+    (node) => (node.config(GUARD) ?? 'no') !== 'no',
   );
 }

@@ -3,7 +3,9 @@ import { expect, vi } from 'vitest';
 import { info, repeat, stop } from '../../scenarios/servers.js';
 import { text } from '../../support/resp-client.js';
 import type { TcpProcess } from '../../support/tcp-process.js';
-import type { Case } from './cure.js';
+import { report } from '../harness.js';
+import type { Case, Cure } from './cure.js';
+import type { Scene } from './scene.js';
 
 const VALUE = 'v'.repeat(10_000);
 
@@ -21,6 +23,46 @@ async function fill(master: TcpProcess, share: number): Promise<void> {
 async function restartWith(master: TcpProcess, nodeOptions: string): Promise<void> {
   vi.stubEnv('NODE_OPTIONS', nodeOptions);
   await master.run().finally(() => vi.unstubAllEnvs());
+}
+
+/** Follows a cure that restarts a server with another heap limit. */
+async function raiseHeap(cure: Cure, scene: Scene, node: TcpProcess): Promise<void> {
+  await node.text(cure.command('SHUTDOWN')).catch(() => {});
+  await node.process.ended;
+  await restartWith(node, cure.command('NODE_OPTIONS').slice('NODE_OPTIONS='.length));
+  await scene.whilePaused(() => scene.expectLinked());
+}
+
+async function shrinkHeaps(scene: Scene, nodes: TcpProcess[]): Promise<void> {
+  for (const node of nodes) {
+    await stop(node);
+    await restartWith(node, '--max-old-space-size=64');
+  }
+  await scene.whilePaused(() => scene.expectLinked());
+}
+
+async function groupCount(node: TcpProcess): Promise<number> {
+  return Number(/groups :?(\d+)/.exec(await node.text('XINFO STREAM s'))?.[1] ?? 0);
+}
+
+/** Consumer groups live on the heap. A full master refuses some of them. */
+async function addGroups(master: TcpProcess, count: number): Promise<void> {
+  const first = await groupCount(master);
+  const create = (_: unknown, i: number) => ['XGROUP', 'CREATE', 's', first + i, 0, 'MKSTREAM'];
+  await master.client.pipeline(Array.from({ length: count }, create));
+  await master.until('WAIT 1 100', ':1');
+}
+
+async function fillHeap({ master }: Scene, node: TcpProcess): Promise<void> {
+  while ((await node.text('INFO limits')).includes('js_heap_full:0')) await addGroups(master, 1000);
+}
+
+/** Writes more than 1 MB during each snapshot. @returns what ends it */
+function writeMuch({ master, servers }: Scene): () => void {
+  const writer = servers.opened.client(master);
+  const write = async () => (await writer).send('SET', 'large', VALUE.repeat(20));
+  const timer = setInterval(() => write().catch(() => {}), 50);
+  return servers.opened.keep({ close: () => clearInterval(timer) }).close;
 }
 
 async function burst({ master, servers }): Promise<void> {
@@ -129,21 +171,34 @@ export const MEMORY: readonly Case[] = [
   },
   {
     finding: 'critical heap-refuses',
-    about: 'a small heap',
+    about: 'small heaps, which the data then fills again',
     only: 'respd',
-    async cause({ master, servers }) {
-      await stop(master);
-      await restartWith(master, '--max-old-space-size=64');
-      const watcher = await servers.opened.client(master);
-      for (let i = 0; (await master.text('SET k v')) === '+OK'; i++)
-        await watcher.send('WATCH', ...Array.from({ length: 500 }, (_, j) => `${i}:${j}`));
+    async cause(scene) {
+      await shrinkHeaps(scene, scene.nodes);
+      await fillHeap(scene, scene.master);
     },
-    async follow(cure, { master }) {
-      await master.text(cure.command('SHUTDOWN')).catch(() => {});
-      await master.process.ended;
-      await restartWith(master, cure.command('NODE_OPTIONS').slice('NODE_OPTIONS='.length));
-      const { limitBytes } = cure.findings[0].figures;
-      expect(Number(await info(master, 'js_heap_limit'))).toBeGreaterThan(1.5 * Number(limitBytes));
+    async follow(cure, scene) {
+      const { master, replica } = scene;
+      const before = await groupCount(replica);
+      cure.says('Do that first on each replica');
+      for (const node of [replica, master]) await raiseHeap(cure, scene, node);
+      await fillHeap(scene, master);
+      expect(await groupCount(replica)).toBeGreaterThan(1.5 * before);
+      const again = await cure.next('critical heap-refuses');
+      for (const node of [replica, master]) await raiseHeap(again, scene, node);
+    },
+  },
+  {
+    finding: 'warning replica-too-small',
+    about: 'a smaller heap than the master has',
+    only: 'respd',
+    async cause(scene) {
+      await shrinkHeaps(scene, [scene.replica]);
+      await fillHeap(scene, scene.replica);
+    },
+    async follow(cure, scene) {
+      await raiseHeap(cure, scene, scene.replica);
+      await addGroups(scene.master, await groupCount(scene.master));
     },
   },
   ...[
@@ -226,9 +281,45 @@ export const LOAD: readonly Case[] = [
     cause: burst,
     async follow(cure, scene) {
       expect(cure.findings[0].figures).toEqual({ clients: 1 });
-      await cure.send('CONFIG SET client-output-buffer-limit', { SIZE: '64mb' });
+      await cure.send('CONFIG SET client-output-buffer-limit "pubsub', { SIZE: '64mb' });
       await cure.send('CONFIG RESETSTAT');
       await burst(scene);
+    },
+  },
+  {
+    finding: 'warning full-syncs',
+    about: "a new replica's sync fails again and again on an old master",
+    lines: ['client-output-buffer-limit replica 1mb 1mb 60', 'repl-diskless-sync no'],
+    async cause(scene) {
+      const { master } = scene;
+      await scene.remove(scene.replica);
+      await master.text('DEBUG POPULATE 1000');
+      await master.text('CONFIG SET rdb-key-save-delay 1000');
+      scene.disguise = { edit: (all) => all.replace(/(?<=uptime_in_seconds:)\d+/, '2592000') };
+      const stopWriting = writeMuch(scene);
+      scene.replica = await scene.startReplica();
+      await master.until('INFO stats', /sync_full:([5-9]|\d\d)/);
+      return stopWriting;
+    },
+    async follow(cure, scene, stopWriting) {
+      const { master, replica } = scene;
+      for (const args of [[], ['--single']])
+        await expect
+          .poll(async () => (await report(replica, ...args)).findings)
+          .toContainEqual(
+            expect.objectContaining({
+              severity: 'warning',
+              cure: expect.stringMatching(/client-output-buffer-limit|during a full sync/),
+            }),
+          );
+      cure.says('Send the replicas the same CONFIG SET');
+      await cure.send('CONFIG SET client-output-buffer-limit', { SIZE: '256mb' }, scene.nodes);
+      await master.until('WAIT 1 100', ':1');
+      await cure.send('CONFIG RESETSTAT');
+      await scene.startReplica();
+      await master.until('WAIT 2 100', ':2');
+      expect(await info(master, 'sync_full')).toBe('1');
+      stopWriting();
     },
   },
   {

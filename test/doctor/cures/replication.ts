@@ -28,6 +28,16 @@ async function promoteReplica(cure: Cure, scene: Scene): Promise<void> {
   scene.worker.isPaused = false;
 }
 
+/** Restarts a master without persistence, and pauses the worker. */
+async function loseData(scene: Scene): Promise<void> {
+  scene.target = scene.replica;
+  scene.worker.isPaused = true;
+  await scene.master.until('WAIT 1 100', ':1');
+  await scene.expectLinked();
+  await scene.master.close();
+  await scene.master.run();
+}
+
 async function sendToSentinels({ sentinels }: Scene, request: string): Promise<void> {
   for (const each of sentinels) expect(await each.text(request)).toBe('+OK');
 }
@@ -43,6 +53,11 @@ export const REPLICATION: readonly Case[] = [
       await cure.send('CONFIG SET min-replicas-to-write');
       await worker.expectProgress();
       cure.says('Bring the replicas back');
+      await replica.run();
+      await cure.send('CONFIG SET min-replicas-to-write 1');
+      await worker.expectProgress();
+      await stop(replica);
+      await cure.next('critical replicas-refuse');
       await replica.run();
     },
   },
@@ -149,24 +164,35 @@ export const REPLICATION: readonly Case[] = [
     about: "the replica's data is kept, and the roles outlast a restart",
     only: 'respd',
     lines: ['appendonly no', 'replica-refuse-empty-master restarted'],
-    async cause(scene) {
-      scene.target = scene.replica;
-      scene.worker.isPaused = true;
-      await scene.master.until('WAIT 1 100', ':1');
-      await scene.expectLinked();
-      await scene.master.close();
-      await scene.master.run();
-    },
-    async follow(cure, scene) {
-      await promoteReplica(cure, scene);
-    },
+    cause: loseData,
+    follow: promoteReplica,
   },
+  ...['restarted', 'history'].map(
+    (guard): Case => ({
+      finding: 'critical master-lost-data',
+      about: `the replica's data is discarded, and ${guard} protects it the next time`,
+      only: 'respd',
+      lines: ['appendonly no', `replica-refuse-empty-master ${guard}`, 'rdb-del-sync-files yes'],
+      cause: loseData,
+      async follow(cure, scene) {
+        await cure.send('CONFIG SET replica-refuse-empty-master no');
+        await scene.replica.until('INFO', 'master_link_status:up');
+        await cure.send(`CONFIG SET replica-refuse-empty-master ${guard}`);
+        scene.worker.forgetJobs();
+        scene.worker.isPaused = false;
+        await scene.worker.expectProgress();
+        await loseData(scene);
+        await promoteReplica(await cure.next('critical master-lost-data'), scene);
+      },
+    }),
+  ),
   {
     finding: 'warning no-persistence',
     about: 'the master then restarts',
     lines: ['appendonly no', PUBLIC],
-    async follow(cure, { master }) {
-      await cure.send('CONFIG SET appendonly');
+    async follow(cure, { master, nodes }) {
+      cure.says('Send the replicas the same CONFIG SET');
+      await cure.send('CONFIG SET appendonly', {}, nodes);
       cure.says('Make the same change in the configuration file');
       appendFileSync(master.file, 'appendonly yes\n');
       await master.until('INFO persistence', /aof_rewrite_in_progress:0.*aof_rewrites:1/s);

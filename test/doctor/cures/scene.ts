@@ -41,6 +41,11 @@ class Worker {
     return lost;
   }
 
+  /** For a cure that discards data on purpose. */
+  forgetJobs(): void {
+    this.stored.length = 0;
+  }
+
   reconnect(): void {
     for (const client of this.clients.values()) client.close();
     this.clients.clear();
