@@ -43,6 +43,7 @@ onBoth((servers) => {
   test('a master without persistence, unless it is a cache', async () => {
     const master = await servers.start('bind 127.0.0.1 -192.0.2.1');
     await servers.replicaOf(master);
+    await master.until('INFO replication', 'state=online');
     await finding(master, 'warning no-persistence');
     await master.text('CONFIG SET maxmemory 50mb maxmemory-policy allkeys-lru');
     await expectHealthy(master, 2);
