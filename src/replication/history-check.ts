@@ -25,6 +25,9 @@ export interface HistoryCheck {
 const VERDICTS = ['OK', 'UNKNOWN', 'LOST', 'YIELDING'] as const;
 export type Verdict = (typeof VERDICTS)[number];
 
+/** A version without fields. It only shows whether the master knows the option, which then replies UNKNOWN. */
+export const NO_QUESTION = '1';
+
 const FORMAT = /^1,(\w{40}),(\d{1,16}),(\d{1,16}|-),([01]),([01])$/;
 
 export function formatCheck(check: HistoryCheck): string {

@@ -1,11 +1,13 @@
 /**
  * The replica's side of `replica-refuse-empty-master`. With `yes` it refuses an empty snapshot. With
  * `restarted` or `history` it first asks its master (../history-check.ts), and does not sync with one
- * that has lost its data. With `history`, a master that cannot tell is treated as with `yes`.
+ * that has lost its data. With `history`, a master that cannot tell is treated as with `yes`. With
+ * `restarted`, such a master is followed, and a warning says so.
  */
 import type { Call } from '../../server/api/call.js';
 import type { Clock } from '../../server/api/clock.js';
 import type { Config } from '../../server/api/config.js';
+import type { Log } from '../../server/api/log.js';
 import { HELLO_CHANNEL } from '../../server/api/replication/replication.js';
 import { checksHistory, formatCheck, parseVerdict, type Verdict } from '../history-check.js';
 import type { LostData } from '../master/lost-data.js';
@@ -15,6 +17,10 @@ import type { StreamApplier } from './apply.js';
 const YIELD_VALIDITY_MS = 5000;
 /** No file of the master can lack it. */
 const NO_WRITE = { changeOffset: 0, changeAgeMs: undefined };
+const UNPROTECTED =
+  "'replica-refuse-empty-master restarted' cannot protect this replica, because its master is not respd " +
+  '0.8.0 or later. If that master restarts empty, this replica loses its data too. Use the value yes ' +
+  'while it has this master.';
 
 /**
  * The master is the one that the data came from, its successor by a failover, or another server. In
@@ -28,6 +34,7 @@ export interface DataGuardParts {
   readonly call: Call;
   readonly clock: Clock;
   readonly config: Config;
+  readonly log: Log;
   readonly lostData: Pick<LostData, 'isBlank' | 'synced'>;
   /** Expired keys do not count. */
   hasKeys(): boolean;
@@ -51,6 +58,7 @@ export class DataGuard {
   /** When sampling began. Until a write is seen, the last one may have come just before. */
   private origin: Moment | undefined = undefined;
   private isSampling = false;
+  private hasWarned = false;
 
   constructor(private readonly parts: DataGuardParts) {}
 
@@ -144,6 +152,20 @@ export class DataGuard {
       canBePromoted,
       isNew: this.master === 'successor',
     });
+  }
+
+  /** Whether to find out that the master knows REPLCONF check-history, even without a question. */
+  get needsSupport(): boolean {
+    return (
+      this.parts.config.values['replica-refuse-empty-master'] === 'restarted' && !this.hasWarned
+    );
+  }
+
+  /** The master does not know REPLCONF check-history. */
+  unsupported(): void {
+    if (!this.needsSupport) return;
+    this.hasWarned = true;
+    this.parts.log.warning(UNPROTECTED);
   }
 
   /** Takes the master's reply. @returns whether to sync with it */

@@ -21,6 +21,7 @@
 import { encodeRequest } from '../../resp/encode-request.js';
 import type { Log } from '../../server/api/log.js';
 import type { StreamPosition } from '../../server/api/replication/replication.js';
+import { NO_QUESTION } from '../history-check.js';
 import type { DataGuard } from './data-guard.js';
 
 /** A replication ID and offset, as used by PSYNC. */
@@ -57,7 +58,7 @@ export interface ReplicaFacts {
   readonly position: PsyncPosition | undefined;
   /** Whether to send PSYNC … FAILOVER, which promotes the other server. */
   readonly isFailover: boolean;
-  readonly guard?: Pick<DataGuard, 'accepts' | 'question'>;
+  readonly guard?: Pick<DataGuard, 'accepts' | 'needsSupport' | 'question' | 'unsupported'>;
 }
 
 export type HandshakeEnd =
@@ -83,6 +84,7 @@ type Step =
   | 'capabilities'
   | 'identity'
   | 'history'
+  | 'history-support'
   | 'psync';
 
 /**
@@ -153,6 +155,7 @@ export class Handshake {
       case 'identity':
         return this.identified(line, this.identity!);
       case 'history':
+      case 'history-support':
         return this.checked(line);
       case 'psync':
         return this.answered(line);
@@ -210,15 +213,18 @@ export class Handshake {
   }
 
   private checkHistory(): void {
-    const question = this.facts.guard?.question();
-    this.step = 'history';
-    if (question === undefined) this.sendPsync();
-    else this.send(encodeRequest('REPLCONF', 'check-history', question));
+    const { guard } = this.facts;
+    const question = guard?.question();
+    this.step = question === undefined ? 'history-support' : 'history';
+    if (question === undefined && !guard?.needsSupport) this.sendPsync();
+    else this.send(encodeRequest('REPLCONF', 'check-history', question ?? NO_QUESTION));
   }
 
   private checked(line: string): HandshakeEnd | undefined {
+    const guard = this.facts.guard!;
     if (NOT_YET.test(line)) return FAILED;
-    if (!this.facts.guard!.accepts(line)) {
+    if (line.startsWith('-ERR')) guard.unsupported();
+    if (this.step === 'history' && !guard.accepts(line)) {
       this.log.warning(LOST_DATA);
       return { kind: 'refused', reason: LOST_DATA };
     }
