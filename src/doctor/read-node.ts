@@ -6,7 +6,7 @@ export type Send = (...args: Argument[]) => Promise<Reply>;
 
 /** They are named because `*` would also fetch the passwords. */
 const DIRECTIVES = (
-  'aclfile bind http-bind http-port min-replicas-to-write port protected-mode ' +
+  'aclfile appenddirname backupdirname bind dbfilename dir http-bind http-port min-replicas-to-write port protected-mode ' +
   'replica-refuse-empty-master save tls-auth-clients tls-port tls-replication'
 ).split(' ');
 const FUNCTIONS_MAX_BYTES = 4 * 1024 * 1024;

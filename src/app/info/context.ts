@@ -27,6 +27,7 @@ import type { MemoryLimit } from '../../server/memory/memory-limit.js';
 import type { ListenerFacts } from '../../server/network/listeners.js';
 import type { CertificateExpiries } from '../../server/network/tls/certificate-expiry.js';
 import type { AppendOnly } from '../../server/persistence/aof/append-only.js';
+import type { DiskCopies } from '../../server/persistence/own-copies.js';
 import type { RdbSaves } from '../../server/persistence/rdb/saves.js';
 import type { Snapshots } from '../../server/persistence/snapshots.js';
 import type { Stats } from '../../server/stats.js';
@@ -42,6 +43,7 @@ export interface InfoContext {
   /** The modules that MODULE LIST reports. */
   readonly moduleNames: CommandTableApi['modules'];
   readonly config: Config;
+  readonly copies: DiskCopies;
   readonly hotKeys: HotKeysApi;
   readonly clusterCompatibility: ClusterCompatibilityApi;
   readonly keyspace: Keyspace;

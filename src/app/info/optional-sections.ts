@@ -50,7 +50,7 @@ export const hotKeysSection: InfoSection = {
 export const limitsSection: InfoSection = {
   name: 'limits',
   shown: 'asked',
-  write(out, { clock, config, heap, pauses, replication, stats }): void {
+  write(out, { clock, config, copies, heap, pauses, replication, stats }): void {
     const { usableBytes } = machineMemory();
     out.add('usable_memory', Number.isFinite(usableBytes) ? usableBytes : 0);
     out.add('js_heap_full', heap.writeRefusal === undefined ? 0 : 1);
@@ -58,6 +58,8 @@ export const limitsSection: InfoSection = {
     out.add('masterauth_set', config.values.masterauth ? 1 : 0);
     const most = mostClients();
     out.add('maxclients_limit', Number.isFinite(most) ? most : 0);
+    for (const [kind, bytes] of Object.entries(copies.measure()))
+      out.add(`copies_${kind}_bytes`, bytes);
     for (const [name, events] of [
       ['dropped', stats.recentDrops],
       ['full_syncs', replication.counters.recentFullSyncs],

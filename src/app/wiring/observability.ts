@@ -86,6 +86,7 @@ export function makeInfo(server: WiredServer, options: ServerOptions): Info {
     },
     listeners: () => server.network.listeners(),
     certificates: () => server.network.expiries,
+    copies: server.persistence.copies,
     keepFailures: () => server.persistence.keepFailures,
     isBackingUp: () => server.persistence.isBackingUp,
     shutdownAtMs: () => server.lifecycle.waitsUntilMs,

@@ -32,6 +32,7 @@ const UNEVEN_BYTES = 32 * MB;
 /** The problems that only a node's inner state shows. The notices also occur during a failover. */
 const EXPLAINED: Partial<Record<ClusterProblemKind, { severity: Severity; fix?: string }>> = {
   'slots-disputed': { severity: 'critical' },
+  'import-missed': { severity: 'critical' },
   'config-unwritable': { severity: 'warning' },
   'keys-unreachable': { severity: 'warning', fix: ' --cluster-search-multiple-owners' },
   'claims-conflict': { severity: 'notice' },
@@ -88,7 +89,7 @@ export const CLUSTER: readonly Check[] = [
           const otherwise = member.flags.includes('handshake') ? 'notice' : 'warning';
           yield found(
             hasSlots(member) ? 'critical' : otherwise,
-            [problem[0], downCure(member, view) ?? problem[1]],
+            [problem[0], downCure(member, view, (id) => readingOf(id, all)) ?? problem[1]],
             { id: member.id, slots: member.slots.length },
             member.flags.includes('noaddr') ? member.id : member.name,
           );

@@ -1,4 +1,6 @@
 /** Checks of RDB saves, the AOF and loading. */
+import { COPY_KINDS, type OwnCopies, ownCopiesText } from '../../text/own-copies.js';
+import { namesFullDisk } from '../../text/system-error.js';
 import { type Check, DAY_SECONDS, durationText, found, KEEP_SETTING, warningIf } from '../check.js';
 import type { Reading } from '../reading.js';
 
@@ -94,6 +96,11 @@ export const DISK: readonly Check[] = [
         const cure =
           'To keep the data that is in memory, move the files back, or send `BGREWRITEAOF`, which overwrites any files that are there now. To load those files instead, and lose what is in memory, send `SHUTDOWN NOSAVE`, and start the server again. An ordinary shutdown would overwrite the RDB file.';
         yield found('warning', [message, cure], { state });
+      } else if (state === 'missing') {
+        const message =
+          "No write is being logged, because the AOF's first base file could not be written. A restart would load older data.";
+        const cure = `${REPAIR} The server then writes the AOF by itself. Until then, do not restart it, and do not fail over to it.`;
+        yield found('warning', [message, cure], { state });
       } else if (state !== 'ok')
         yield found('warning', [`The AOF is ${state}.`, REPAIR], { state });
       else if (node.text('aof_enabled') === '1' && hasFailed(node, 'aof_last_bgrewrite')) {
@@ -106,7 +113,36 @@ export const DISK: readonly Check[] = [
       }
     },
   },
+  {
+    id: 'disk-copies',
+    on: 'server',
+    *find(node) {
+      if (!cannotWrite(node) || node.limit('copies_kept_bytes') === undefined) return;
+      const sizes = COPY_KINDS.map((kind) => [kind, Number(node.limit(`copies_${kind}_bytes`))]);
+      const copies = Object.fromEntries(sizes) as OwnCopies;
+      const name = (directive: string) =>
+        (node.has('CONFIG GET') ? node.config(directive) : undefined) ?? `<${directive}>`;
+      const text = ownCopiesText(copies, name);
+      if (text === undefined) return;
+      const [size, ways] = text;
+      yield found(
+        'warning',
+        [`A file could not be written. ${size}`, `If the disk is full, make room. ${ways}`],
+        copies,
+      );
+    },
+  },
 ];
+
+/** Whether a save, the AOF or a full sync has failed in a way that a full disk can cause. */
+function cannotWrite(node: Reading): boolean {
+  const operations = ['rdb_last_bgsave', 'aof_last_write', 'aof_last_bgrewrite'];
+  return (
+    operations.some((operation) => hasFailed(node, operation)) ||
+    node.text('aof_health') === 'missing' ||
+    namesFullDisk(node.text('master_sync_error') ?? '')
+  );
+}
 
 function hasFailed(node: Reading, operation: string): boolean {
   return node.text(`${operation}_status`) === 'err';

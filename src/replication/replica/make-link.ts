@@ -60,7 +60,14 @@ export function makeLink(
     dial,
     log,
     commands: applier,
-    fullSync: { config, disk: persistence.rdbLoading.disk, log, takeover, now: () => clock.now() },
+    // That server log explains a full disk.
+    fullSync: {
+      config,
+      disk: persistence.rdbLoading.disk,
+      log: persistence.rdbLoading.log,
+      takeover,
+      now: () => clock.now(),
+    },
     facts: () => ({
       ...factsOf(parts, applier),
       isFailover: failover.state === 'failover-in-progress',

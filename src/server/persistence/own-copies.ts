@@ -82,8 +82,8 @@ export class DiskCopies {
     const warning = (message: string) => {
       log.warning(message);
       if (!namesFullDisk(message) || !throttle.allows()) return;
-      const text = ownCopiesText(this.measure(), this.parts.config.values);
-      if (text !== undefined) log.warning(`The disk is full. ${text}`);
+      const text = ownCopiesText(this.measure(), (name) => this.parts.config.values[name]);
+      if (text !== undefined) log.warning(`The disk is full. ${text.join(' ')}`);
     };
     return Object.create(log, { warning: { value: warning } }) as ServerLog;
   }

@@ -98,6 +98,41 @@ export const CLUSTER: readonly Case[] = [
     },
   },
   {
+    finding: 'critical node-down',
+    about: 'the only replica has missed a slot migration',
+    only: 'respd',
+    deployment,
+    async cause(scene) {
+      const { master, nodes, replica } = scene;
+      scene.worker.isPaused = true;
+      scene.target = replica;
+      await nodes[1].text('SET c imported');
+      await scene.expectLinked();
+      await stop(replica);
+      await master.text('CLUSTER MIGRATION IMPORT 7365 7365');
+      await master.until('GET c', 'imported');
+      await stop(master);
+      await replica.run();
+      await replica.until('CLUSTER EXPLAIN PROBLEMS', 'import-missed');
+      for (const node of nodes.slice(1)) await node.until('CLUSTER NODES', 'master,fail ');
+      for (const node of nodes.slice(1)) await node.until('CLUSTER NODES', /^(?!.*slave,fail)/s);
+    },
+    async follow(cure, scene) {
+      const { master, replica, worker } = scene;
+      expect(cure.text).toMatch(/^Start it again.*lacks the keys of a slot migration/);
+      expect(cure.others).toContainEqual(
+        expect.objectContaining({ figures: { kind: 'import-missed' } }),
+      );
+      await master.run();
+      // The master is still marked FAIL when the replica has caught up, so either may end up serving.
+      for (const node of scene.nodes) await node.until('CLUSTER NODES', /^(?!.*,fail)/s);
+      if ((await replica.text('INFO replication')).includes('role:master'))
+        [scene.master, scene.replica] = [replica, master];
+      await scene.master.until('GET c', 'imported');
+      worker.isPaused = false;
+    },
+  },
+  {
     finding: 'warning no-replica',
     about: 'the new node joins the master whose replica is down',
     deployment,

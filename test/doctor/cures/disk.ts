@@ -1,5 +1,5 @@
 /** The cures for saves, the AOF, and a server that does not answer. */
-import { mkdirSync, readFileSync, renameSync, rmdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { incrFile, repeat, signal, stop } from '../../scenarios/servers.js';
@@ -116,6 +116,45 @@ export const DISK: readonly Case[] = [
       await master.run();
       expect(await master.text('GET version')).toContain('backup');
       worker.isPaused = false;
+    },
+  },
+  {
+    finding: 'warning aof-unhealthy',
+    about: 'a first base file that fails',
+    only: 'respd',
+    async cause({ master }) {
+      const obstacle = join(master.dir, 'appendonlydir', 'temp-appendonly.aof.manifest');
+      await master.text('CONFIG SET appendonly no');
+      mkdirSync(obstacle);
+      await master.text('CONFIG SET appendonly yes');
+      return obstacle;
+    },
+    async follow(cure, { master }, obstacle) {
+      expect(cure.findings[0].message).toContain('No write is being logged');
+      cure.says('writes the AOF by itself');
+      rmdirSync(obstacle);
+      await master.until('INFO persistence', 'aof_health:ok');
+    },
+  },
+  {
+    finding: 'warning disk-copies',
+    about: 'kept files beside a failed save',
+    only: 'respd',
+    lines: ['save 3600 1', 'keep-previous-files yes'],
+    async cause(scene) {
+      const { client } = scene.master;
+      for (const request of [['SELECT', 1], ['SET', 'a', 1], ['FLUSHDB'], ['SELECT', 0]])
+        await client.send(...request);
+      await failedSave.cause(scene);
+    },
+    async follow(cure, scene) {
+      const { master } = scene;
+      expect(cure.findings[0].message).toContain(master.dir);
+      cure.says('is in dump.rdb.kept: delete that directory');
+      rmSync(join(master.dir, 'dump.rdb.kept'), { recursive: true });
+      const next = await cure.next('critical disk-refuses');
+      expect(next.others.map(({ id }) => id)).not.toContain('disk-copies');
+      await failedSave.follow(next, scene, undefined);
     },
   },
   {

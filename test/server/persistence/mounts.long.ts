@@ -113,6 +113,14 @@ describe.skipIf(lacks(ROOT_NAMESPACES))('a server on a mounted volume', () => {
       run(`rm -r ${dir}/dump.rdb.kept`);
       await server.logs(/AOF health is 'ok' again/);
     });
+
+    test('says what to delete if kept files leave no room for a full sync', async () => {
+      const { dir, forceFullSync, isSynced, run, server } = await replicate('5m');
+      run(`cd ${dir}; mkdir dump.rdb.kept; head -c 500000 /dev/zero > dump.rdb.kept/dump.rdb`);
+      forceFullSync();
+      await server.logs(/The disk is full\. respd's own copies of the data take 488\.28K/);
+      expect(await isSynced()).toBe(false);
+    });
   });
 
   test.each([
