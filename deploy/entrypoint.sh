@@ -12,11 +12,27 @@ warn() {
   echo "entrypoint: $*" >&2
 }
 
+# Makes $1 the server's user, if switching to it works. A uid without an account is also its own gid.
+choose_user() {
+  gid=$(id -g "$1" 2>/dev/null) || gid=$1
+  switch="setpriv --reuid $1 --regid $gid --clear-groups"
+  $switch true 2>/dev/null && user=$1 group=$gid as_user=$switch
+}
+
 # Gives a directory and everything in it to the user.
 take_over() {
   [ -d "$1" ] || return 0
-  find "$1" ! -user "$user" -exec chown -h "$user:$group" {} + ||
-    warn "not all files in $1 could be given to the user $user"
+  find "$1" ! -user "$user" -exec chown -h "$user:$group" {} + && return
+  warn "not all files in $1 could be given to the user $user"
+  return 1
+}
+
+# For a directory that could not be taken over. Its owner could not read files that the user has written there.
+fall_back_to_owner() {
+  owner=$(stat -c %u "$1")
+  if [ -z "${RESPD_USER:-}" ] && [ "$owner" != 0 ] && [ -z "$(find "$1" -user "$user" -print -quit)" ]; then
+    choose_user "$owner" && warn "the server runs as the user $owner, who owns $1"
+  fi
 }
 
 # Succeeds if each entry of the directory $1 passes the tests of find that follow it.
@@ -36,8 +52,9 @@ grant() {
 
 # Outside the data directories, only a directory that has nothing but the server's files is changed.
 prepare_files() {
-  take_over "$data"
-  take_over "$stack_data"
+  directory=${stack_data:-$data}
+  take_over "$directory" || fall_back_to_owner "$directory"
+  [ "$directory" = "$data" ] || take_over "$data"
   if [ "$role" = server ] && holds_only . -name '*.rdb' -o -name appendonlydir; then
     grant . w
   fi
@@ -126,9 +143,7 @@ if [ "$role" = server ] || [ "$role" = sentinel ]; then
     [ "$role" = sentinel ] || [ -w "${stack_data:-.}" ] ||
       warn "the user $(id -u) cannot write to ${stack_data:-$PWD}, so no data can be saved there"
   elif [ -z "${SKIP_DROP_PRIVS:-}" ]; then
-    group=$(id -g "$user" 2>/dev/null)
-    as_user="setpriv --reuid $user --regid $group --clear-groups"
-    if $as_user true 2>/dev/null; then
+    if choose_user "$user"; then
       [ -n "${SKIP_FIX_PERMS:-}" ] || prepare_files
       # shellcheck disable=SC2086
       set -- $as_user "$@"

@@ -81,6 +81,44 @@ describe.skipIf(lacks(ROOT_NAMESPACES))('the image', () => {
     expect([uid, mode & 0o777]).toEqual([NOBODY, 0o600]);
   });
 
+  describe('without CAP_CHOWN', () => {
+    const CAPABILITIES = ['setpriv', '--bounding-set', '-all,+setuid,+setgid,+dac_override'];
+
+    /** Runs the entrypoint on a volume in which each path has this owner. */
+    async function startOn(owners: Record<string, number>, mode: number, ...variables: string[]) {
+      const image = new Image(opened);
+      const withUsers = await image.createUsers();
+      chmodSync(image.data, mode);
+      for (const [name, uid] of Object.entries(owners)) {
+        if (name !== '.') writeFileSync(join(image.data, name), '', { mode: 0o600 });
+        chownSync(join(image.data, name), uid, 0);
+      }
+      const command = [...withUsers, ...variables, ...CAPABILITIES, 'entrypoint.sh', ...SOCKET];
+      expect(await text(await serve(image, command), 'SAVE')).toBe('+OK');
+      const { gid, uid } = statSync(join(image.data, 'dump.rdb'));
+      return `${uid}:${gid}`;
+    }
+
+    test("runs as the volume's owner", async () => {
+      expect(await startOn({ '.': 999, file: 999 }, 0o700)).toBe('999:999');
+    });
+
+    test("stays node on root's volume", async () => {
+      expect(await startOn({ '.': 0 }, 0o777)).toBe('1000:1000');
+    });
+
+    test('stays node on a volume that has files of node', async () => {
+      expect(await startOn({ '.': 999, file: 1000 }, 0o777)).toBe('1000:1000');
+    });
+
+    test.each([
+      ['node', '1000:1000'],
+      ['1234', '1234:1234'],
+    ])('runs as RESPD_USER=%s, whoever owns the volume', async (user, ids) => {
+      expect(await startOn({ '.': 999 }, 0o777, `RESPD_USER=${user}`)).toBe(ids);
+    });
+  });
+
   test("reads Redis Stack's variables, which the command line overrides", async () => {
     const client = await serve(new Image(opened), ['entrypoint.sh', ...SOCKET, '--hz', '30'], {
       REDIS_ARGS: '--hz 20 --save 60 1000 --bind * -::*',
