@@ -127,6 +127,9 @@ export const GAUGES: Readonly<Record<string, string>> = {
   sync_full: 'replica_resyncs_full',
   sync_partial_ok: 'replica_partial_resync_accepted',
   sync_partial_err: 'replica_partial_resync_denied',
+  // TLS
+  tls_server_cert_expires_in_seconds: 'tls_server_cert_expires_in_seconds',
+  tls_ca_cert_expires_in_seconds: 'tls_ca_cert_expires_in_seconds',
   // cluster
   cluster_enabled: 'cluster_enabled',
   cluster_stats_messages_sent: 'cluster_messages_sent_total',
