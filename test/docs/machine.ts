@@ -43,6 +43,7 @@ export class Machine {
     this.program(
       'systemctl',
       `set -e
+       case $1 in enable|disable) exit ;; esac
        if [ "$1" != start ] && [ -e '${root}/pid' ]; then
          kill $(cat '${root}/pid')
          while [ -e '${root}/pid' ]; do sleep 0.05; done
@@ -83,7 +84,7 @@ export class Machine {
 
   private localize(text: string): string {
     return text
-      .replaceAll('/etc/respd/respd.conf', `${this.root}/conf`)
+      .replace(/\/etc\/(respd|redis)\/\1\.conf/g, `${this.root}/conf`)
       .replace(/(?<!\w)\/(var\/lib\/respd|var\/log\/respd|backup)/g, `${this.root}/$1`);
   }
 

@@ -127,6 +127,7 @@ describe('the shell commands of the manual', () => {
     block('replace');
     expect(run('respd cli INCR a')).toBe('2\n');
     expect(run('respd cli INFO server')).toContain('respd');
+    run(`echo 'redis-version "7.0.15"' >> /etc/redis/redis.conf`); // as CONFIG REWRITE does
     block('go back');
     expect(run('respd cli INCR a')).toBe('3\n');
   });
