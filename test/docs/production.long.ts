@@ -2,6 +2,7 @@
 import { readdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { makeCertificates } from '../support/certificates.js';
 import { Opened } from '../support/opened.js';
 import { freePort } from '../support/ports.js';
 import { blocksOf, Machine, readPage } from './machine.js';
@@ -126,7 +127,11 @@ test('the replica replaces a lost master, which returns as its replica', async (
 });
 
 test('a replica exports each metric of the alerts', async () => {
+  const { path, remove } = await makeCertificates();
+  opened.keep({ close: remove });
   const { two } = await deploy();
+  const files = `tls-cert-file ${path('server.crt')} tls-key-file ${path('server.key')}`;
+  two.send(`CONFIG SET ${files} tls-ca-cert-file ${path('ca.crt')} tls-port ${await freePort()}`);
   const headers = { Authorization: `Basic ${btoa(`default:${PASSWORD}`)}` };
   const metrics = await (
     await fetch(`http://127.0.0.1:${two.httpPort}/metrics`, { headers })
