@@ -33,6 +33,9 @@ const HISTORIES = ['test/histories/*.long.ts'];
 /** These cut the network between processes, and wait for their timeouts. */
 const PARTITIONS = ['test/partitions/*.long.ts'];
 
+/** These build a Debian system, and run it in containers. */
+const CONTAINERS = ['test/deploy/containers/*.long.ts'];
+
 const GENERAL = ['test/**/*.long.ts', ...LONG, 'test/differential/differential.test.ts'];
 
 /** These measure or fill the heap of their process. */
@@ -77,7 +80,9 @@ export default defineConfig({
       project('releases', RELEASES, []),
       project('histories', HISTORIES, [], { maxConcurrency: 10 }),
       project('partitions', PARTITIONS, []),
+      project('containers', CONTAINERS, []),
       project('general', GENERAL, [
+        CONTAINERS,
         DETERMINISTIC,
         EXAMPLES,
         HISTORIES,

@@ -34,6 +34,7 @@ timings=''
 failures=''
 flaky=''
 step_pid=''
+is_optional=0
 # The exit status and the result line of the latest step.
 status=0
 result=''
@@ -92,10 +93,18 @@ test_step() {
   execute "$@"
   read -r passed_tests failed_tests < <(test_results counts)
   passed=$((passed + passed_tests))
-  ((status == 0 && passed_tests > 0 && failed_tests == 0)) && return
+  ((status == 0 && (passed_tests > 0 || is_optional) && failed_tests == 0)) && return
   failed=$((failed + (failed_tests > 0 ? failed_tests : 1)))
   failures+="$result"$'\n'"$(test_results failures)"$'\n'
   return 1
+}
+
+# A `test_step` that passes even if all its tests are skipped. The summary gives the reasons.
+optional_test_step() {
+  local is_optional=1 reasons
+  test_step "$@"
+  reasons=$(test_results skip-reasons)
+  timings+=${reasons:+$reasons$'\n'}
 }
 
 test_results() {

@@ -37,7 +37,10 @@ export default class TestReporter {
       errors.push(...suite.errors().map((error) => describeError(title, error)));
     }
     const passed = [...module.children.allTests('passed')].length;
-    log('ended', module.moduleId, { passed, failed: failedTests.length, errors });
+    const skipReasons = [...module.children.allTests('skipped')].flatMap(
+      (test) => test.result().note ?? [],
+    );
+    log('ended', module.moduleId, { passed, failed: failedTests.length, errors, skipReasons });
   }
 
   onTestRunEnd(_modules, unhandledErrors) {

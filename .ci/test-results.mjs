@@ -1,7 +1,7 @@
 /**
  * Answers runner.sh's questions about the log of test-reporter.mjs, for all test files or for one.
  *
- *     node .ci/test-results.mjs counts|failures|failed-files [file]
+ *     node .ci/test-results.mjs counts|failures|failed-files|skip-reasons [file]
  */
 import { readFileSync } from 'node:fs';
 
@@ -41,5 +41,9 @@ const answers = {
   counts: () => [`${sum('passed')} ${sum('failed')}`],
   failures,
   'failed-files': failedFiles,
+  'skip-reasons': () =>
+    events.flatMap(({ file, skipReasons = [] }) =>
+      skipReasons.map((reason) => `SKIPPED ${file}: ${reason}`),
+    ),
 };
 for (const line of answers[question]()) console.log(line);

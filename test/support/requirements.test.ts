@@ -9,4 +9,5 @@ test.each([
   const unmet = { isMet: false, needs: 'Redis' };
   expect(maySkip(unmet, env)).toBe(missing);
   expect(maySkip({ ...unmet, hasOtherRedis: true }, env)).toBe(other);
+  expect(maySkip({ ...unmet, isOptional: true }, env)).toBe(true);
 });

@@ -13,10 +13,13 @@ export interface Requirement {
   readonly needs: string;
   /** Whether a redis-server is installed, so that only its version can be the problem. */
   readonly hasOtherRedis?: boolean;
+  /** Whether it belongs to an optional part of CI, which is skipped even with CI set. */
+  readonly isOptional?: boolean;
 }
 
-export function maySkip({ hasOtherRedis = false }: Requirement, env = process.env): boolean {
-  return !env.CI || (hasOtherRedis && env.TEST_ALLOW_OTHER_REDIS === '1');
+export function maySkip(requirement: Requirement, env = process.env): boolean {
+  const { hasOtherRedis = false, isOptional = false } = requirement;
+  return isOptional || !env.CI || (hasOtherRedis && env.TEST_ALLOW_OTHER_REDIS === '1');
 }
 
 /**
