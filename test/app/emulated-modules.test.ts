@@ -165,8 +165,12 @@ describe('ACL categories', () => {
     expect(await allowed(undefined, '+@read +@write', ALL)).toEqual(wanted);
   });
 
-  it('do not include @vectorset in Redis 8.8', async () => {
+  it.each([
+    ['+@vectorset', true],
+    ['+@all -@vectorset', false],
+  ])('keep the meaning of the rule %s in Redis 8.8', async (rules, isAllowed) => {
     const ask = await start('redis 8.8 modules');
-    expect(await ask('ACL SETUSER u +@vectorset')).toContain('Unknown command or category');
+    expect(await ask(`ACL SETUSER u ~* ${rules}`)).toBe('+OK');
+    expect((await ask('ACL DRYRUN u VCARD k')) === '+OK').toBe(isAllowed);
   });
 });

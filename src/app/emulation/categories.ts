@@ -49,7 +49,10 @@ const CATEGORIES: readonly [Versions, commands: string, categories: string][] = 
 
 /** In Redis 8, no command of these is in `@slow`. */
 const NEVER_SLOW = 'json.* bf.* cf.* cms.* topk.* tdigest.* ts.*';
-/** In Redis 8.6 and 8.8, the commands of vector sets are in no category. Later releases were not checked. */
+/**
+ * In Redis 8.6 and 8.8, the commands of vector sets are in no category. Later releases were not checked.
+ * They stay in `@vectorset`, or a stored rule that denies them would silently stop doing so.
+ */
 const VECTOR_SETS_BARE = 'before redis 8.10';
 
 /** Must run before any ACL rule names a category. */
@@ -61,5 +64,5 @@ export function emulateCategories(table: CommandTable, server: EmulatedServer): 
   for (const command of commandsNamed(table, NEVER_SLOW))
     command.categories = command.categories.filter((name) => name !== 'slow');
   if (isAmong(server, VECTOR_SETS_BARE))
-    for (const command of commandsNamed(table, 'v*')) command.categories = [];
+    for (const command of commandsNamed(table, 'v*')) command.categories = ['vectorset'];
 }

@@ -267,10 +267,6 @@ export class Emulation implements EmulationApi {
     const named = this.parts.commands.everything.filter(({ categories, fullName }) =>
       at ? categories.includes(name) : fullName === name,
     );
-    if (at && name === 'vectorset' && named.length === 0) {
-      this.warn({ fullName: SETUSER }, 'with @vectorset', 'Name the commands instead.');
-      return true;
-    }
     const isMissing = (one: Command) => this.needOf(one) && !this.isCheckedByContainer(one);
     if (named.length === 0 || !named.every(isMissing)) return false;
     this.warn(named[0]!, '', this.needOf(named[0])!);
