@@ -10,8 +10,11 @@ export type JsonDispute = 'emptied' | 'value' | 'ttl';
 export interface JsonWritersApi {
   /** Whose meaning the running command has. Ask only if the meanings give different results. */
   writerOf(db: Database, key: string, dispute: JsonDispute): JsonDialect;
-  /** Whether an index before the start has Redis's meaning in the running command. */
-  clampsIndexes(db: Database, key: string): boolean;
+  /**
+   * Whether an index before the start has Redis's meaning in the running command.
+   * @param isOnlyRedis whether only Redis can have logged it
+   */
+  clampsIndexes(db: Database, key: string, isOnlyRedis: boolean): boolean;
   /** Only Valkey can have logged the running command. */
   foundValkey(): void;
 }

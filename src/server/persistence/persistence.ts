@@ -425,6 +425,7 @@ export class Persistence implements PersistenceApi {
         flush: () => this.appendOnly.file.flushAll(),
         begin: (manifest, sizes, digests) => this.appendOnly.file.begin(manifest, sizes, digests),
         resume: () => this.appendOnly.file.resume(),
+        rewrite: () => void this.appendOnly.rewriter.rewriteNow(),
       },
       history: this.parts.history,
       keepFiles: () => this.keepFiles('startup'),

@@ -246,23 +246,63 @@ describe('an index before the start', () => {
     expect(documentsOf(replica)).toEqual(wanted);
   });
 
-  test.each([
-    [OF_REDIS, 'auto', IF_UNPROVEN, BOTH_KEYS],
-    [OF_REDIS, 'redis-8', IN_REDIS, []],
-    [{ ...PASSED_ON, 'respd-json-dialect-proven': '1', 'aof-base': '1' }, 'auto', IF_UNPROVEN, []],
-  ] as const)(
-    'in an AOF with the base %j and the dialect %s',
-    async (aux, dialect, wanted, keys) => {
-      const dir = aofFolder(opened, aux, encoded(...COMMANDS));
-      for (let i = 0; i < 2; i++) {
-        const { reported, server, text } = await load(dir, { 'json-replay-dialect': dialect });
-        expect([documentsOf(server), reported]).toEqual([wanted, keys]);
-        expect(/dialect respd'.*restart with '\S+ redis-8'/.test(text)).toBe(keys.length > 0);
-        server.call('SAVE');
-        await server.close();
-      }
+  const ALL_KEYS = CASES.map((_, k) => String(k));
+
+  /** Loads the AOF twice. @returns the documents and the reported keys of each start */
+  async function loadTwice(dir: string, dialect = 'auto') {
+    const results = [];
+    for (let i = 0; i < 2; i++) {
+      let text = '';
+      const log = { warning: (line: string) => (text += line) };
+      const server = await opened.server({
+        dir,
+        appendonly: true,
+        save: '',
+        log,
+        'json-replay-dialect': dialect,
+      });
+      const reported = text.match(/\w+(?=" in database)/g) ?? [];
+      expect(/dialect respd'.*restart with '\S+ redis-8'/.test(text)).toBe(reported.length > 0);
+      results.push([documentsOf(server), reported]);
+      server.call('SAVE');
+      await server.close();
+    }
+    return results;
+  }
+
+  test.each([OF_REDIS, { ...PASSED_ON, 'respd-json-dialect-proven': '1', 'aof-base': '1' }])(
+    'in an AOF with the base %j, a write that only Redis logs has its effect at every start',
+    async (aux) => {
+      const writes = encoded(...COMMANDS.slice(0, 2 * ONLY_REDIS.length));
+      const wanted = [IN_REDIS.map((document, k) => (k < ONLY_REDIS.length ? document : null)), []];
+      expect(await loadTwice(aofFolder(opened, aux, writes))).toEqual([wanted, wanted]);
     },
   );
+
+  test('a write that respd may have logged is reported, and the AOF is left for another try', async () => {
+    const dir = aofFolder(opened, OF_REDIS, encoded(...COMMANDS));
+    expect(await loadTwice(dir)).toEqual([
+      [IF_UNPROVEN, BOTH_KEYS],
+      [IN_RESPD, ALL_KEYS],
+    ]);
+    expect(await loadTwice(dir, 'redis-8')).toEqual([
+      [IN_REDIS, []],
+      [IN_REDIS, []],
+    ]);
+  });
+
+  test('what an older respd has built on an ignored write of Redis keeps its result', async () => {
+    const dir = aofFolder(
+      opened,
+      OF_REDIS,
+      encoded('JSON.SET k $ {"h":[1]}', 'JSON.DEL k $.h[-2]'),
+    );
+    const older = await load(dir, { 'json-replay-dialect': 'respd' });
+    older.server.call('JSON.SET', 'k', '$.h[0]', '5');
+    await older.server.close();
+    const { reported, server } = await load(dir);
+    expect([server.call('JSON.GET', 'k'), reported]).toEqual(['{"h":[5]}', ['k']]);
+  });
 
   test.each([{ 'valkey-ver': '9.1.0' }, { 'redis-ver': '7.2.6' }])(
     'from a master with %j, it selects nothing',

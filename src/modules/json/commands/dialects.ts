@@ -76,10 +76,10 @@ export function matchesOf(
 function isFromRedis(call: Call, i: number, canBeOwn: boolean): boolean {
   const { config, loading, persistence } = call.server;
   const isRedis = isRedisDialect(dialectOf(call));
-  if (config.values['json-replay-dialect'] !== 'auto' || (isRedis && !canBeOwn)) return isRedis;
-  const { jsonWriters } = loading;
-  if (jsonWriters !== undefined) return jsonWriters.clampsIndexes(call.db, call.args.text(i));
-  return isRedis && persistence.isJsonDialectProven;
+  if (config.values['json-replay-dialect'] !== 'auto') return isRedis;
+  const isOnlyRedis = isRedis && !canBeOwn;
+  const inAof = loading.jsonWriters?.clampsIndexes(call.db, call.args.text(i), isOnlyRedis);
+  return inAof ?? (isOnlyRedis || (isRedis && persistence.isJsonDialectProven));
 }
 
 export function createsDeepPaths(call: Call): boolean {

@@ -246,7 +246,7 @@ export class AofRewriter {
   }
 
   /**
-   * A rewrite that blocks the server, for a shutdown with no usable AOF. None may be running.
+   * A rewrite that blocks the server, for startup, or a shutdown with no usable AOF. None may be running.
    * @returns whether it succeeded
    */
   rewriteNow(): boolean {

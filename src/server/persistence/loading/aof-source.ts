@@ -14,6 +14,7 @@ import { AofLoad, type LoadResult } from '../../../persistence/aof/load.js';
 import type { Manifest } from '../../../persistence/aof/manifest.js';
 import type { ManifestStore } from '../../../persistence/aof/manifest-store.js';
 import type { AofReader } from '../../../persistence/aof/reader.js';
+import { SUMS_SUFFIX } from '../../../persistence/aof/sums-file.js';
 import type { Disk } from '../../../persistence/disk.js';
 import { Args } from '../../../resp/args.js';
 import type { Call } from '../../api/call.js';
@@ -103,7 +104,8 @@ export class AofSource implements LoadSource {
       log: (level, message) => this.log(level, message),
       micros: () => clock.micros(),
     });
-    this.writers = new JsonWriters(parts.rdb, this.load, changedMs);
+    const hasSums = manifest.parts.some(({ name }) => files.isFile(store.path(name) + SUMS_SUFFIX));
+    this.writers = new JsonWriters(parts.rdb, this.load, changedMs, hasSums);
   }
 
   get totalBytes(): number {

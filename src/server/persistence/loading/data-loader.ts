@@ -35,6 +35,8 @@ export interface AofToLoad {
   begin(manifest: Manifest, sizes: PartSizes, digests: Digests): string | undefined;
   /** Applies a change of `appendonly` that was made during the load. */
   resume(): void;
+  /** Blocks until it has been rewritten. A failure is logged. */
+  rewrite(): void;
 }
 
 export interface DataLoaderParts extends AofLoadingParts {
@@ -180,7 +182,13 @@ export class DataLoader implements LoadingApi {
     const seconds = (rdb.clock.micros() - began) / 1e6;
     rdb.log.notice(`DB loaded from append only file: ${seconds.toFixed(3)} seconds`);
     const sizes = { total: source.totalBytes, base: source.baseBytes };
-    return this.openAof(onDisk.manifest, sizes, source.digests) ?? outcome;
+    const failure = this.openAof(onDisk.manifest, sizes, source.digests);
+    // While keys are in doubt, the user may want to load these files again.
+    if (failure === undefined && source.writers.hasClamped && this.warning === undefined) {
+      rdb.log.notice('Rewriting the AOF, because it has JSON writes that only Redis would repeat.');
+      this.parts.aof.rewrite();
+    }
+    return failure ?? outcome;
   }
 
   /** Creates the AOF, from the RDB file if there is one. */

@@ -13,6 +13,8 @@
  *
  * For an index before the start of an array, the last two do not count: respd 0.9.0 and older logged
  * such writes unchanged, and loaded them with their own meaning. They keep it, and the key is reported.
+ * Those releases also ignored Redis's writes with such an index, and their own later writes build on
+ * that. So Redis's have their effect only in an AOF that no respd has opened, which is then rewritten.
  */
 import { join } from 'node:path';
 import type { Database } from '../../../keyspace/database.js';
@@ -45,11 +47,18 @@ export class JsonWriters implements JsonWritersApi {
   /** The same for the keys in which an index has kept respd's meaning without proof. */
   private readonly unclamped = new Set<string>();
 
-  /** @param changedMs when the AOF was last changed */
+  /** Whether an index has had Redis's meaning, which the next load of these files would not repeat. */
+  hasClamped = false;
+
+  /**
+   * @param changedMs when the AOF was last changed
+   * @param wasOpened whether it has checksum files, which show that respd has used it before
+   */
   constructor(
     private readonly parts: RdbLoadParts,
     private readonly load: Pick<AofLoad, 'isBetweenPositions'>,
     private readonly changedMs: number,
+    private readonly wasOpened: boolean,
   ) {}
 
   get isUncertain(): boolean {
@@ -102,9 +111,13 @@ export class JsonWriters implements JsonWritersApi {
     return assumed;
   }
 
-  clampsIndexes(db: Database, key: string): boolean {
-    if (this.isOldFile) return isRedisDialect(this.assumed);
-    if (this.redis !== undefined && !this.load.isBetweenPositions)
+  clampsIndexes(db: Database, key: string, isOnlyRedis: boolean): boolean {
+    const isFromRedis = this.isOldFile ? isRedisDialect(this.assumed) : isOnlyRedis;
+    if (isFromRedis && !this.wasOpened) {
+      this.hasClamped = true;
+      return true;
+    }
+    if (isFromRedis || (this.redis !== undefined && !this.load.isBetweenPositions))
       this.unclamped.add(`${db.index} ${key}`);
     return false;
   }
@@ -144,7 +157,7 @@ export class JsonWriters implements JsonWritersApi {
     const { assumed, other, redis, uncertain, unclamped } = this;
     const warnings = [
       this.warningOf([...uncertain.keys()], assumed, assumed === 'respd' ? other : 'respd'),
-      this.warningOf([...unclamped], 'respd', redis),
+      this.warningOf([...unclamped], 'respd', redis ?? 'redis-8'),
     ];
     return warnings.filter((text) => text !== undefined).join(' ') || undefined;
   }
