@@ -213,7 +213,7 @@ export class Cluster implements ClusterApi, ServerPart {
     this.timer = clock.setTimer(() => this.tick(), TICK_MS, 'tick');
     if (!cron.paused) {
       this.bus.checkLimits();
-      this.role.noteData();
+      this.role.noteData(this.state.view.myself);
       this.state.tick(this.nowMs);
       this.role.noteShard(this.state.view.myself);
       this.moves.tick();
@@ -260,7 +260,10 @@ export class Cluster implements ClusterApi, ServerPart {
       disconnect: (link) => bus.close(link as BusConnection),
       send: (link, packet) => bus.send(link as BusConnection, packet),
       save: (isUrgent) => (isUrgent ? this.store.save() : this.store.saveSoon()),
-      follow: (master) => role.follow(master),
+      follow: (master) => {
+        role.noteData(this.state.view.myself);
+        role.follow(master);
+      },
       dropSlots: (slots) => this.moves.strays.drop(slots),
       dropAll: () => role.dropData(),
       pauseWrites: (untilMs) => pauses.set('failover', { waits: 'writes', untilMs }),

@@ -22,8 +22,10 @@ export class NodeRole implements ServerFacts {
   private seenBeforeMs: number | undefined = undefined;
   /** ID of the shard that the data set came from. */
   private dataShard = '';
-  /** The master's config epoch when data last arrived, and the link count and offset at that time. */
-  private lastData: { masterEpoch: number; links: number; offset: number } | undefined = undefined;
+  /** See `DataPosition.masterEpoch`. */
+  private masterEpoch = 0;
+  /** What `noteData` saw last: the count of links, the offset, and the time of the master's last packet. */
+  private noted = { links: 0, offset: 0, heardMs: 0 };
   /** Unix time minus monotonic time. */
   private dateOffsetMs = 0;
 
@@ -39,7 +41,8 @@ export class NodeRole implements ServerFacts {
   /**
    * Called before the data set is loaded, which is assumed to belong to the shard in nodes.conf.
    */
-  restore({ master, shardId }: ClusterNode): void {
+  restore({ epoch, master, shardId }: ClusterNode): void {
+    this.masterEpoch = epoch;
     this.dataShard = shardId;
     this.setMaster(master);
     if (master !== undefined) this.parts.replication.startAsReplica(this.addressOf(master));
@@ -50,26 +53,27 @@ export class NodeRole implements ServerFacts {
   }
 
   /**
-   * Notes the master's epoch if a link has come up, or has brought data and is still open. An open link
-   * alone proves nothing during a partition, and the last data of a closed one may have been delayed.
+   * Notes the epoch of the master that the data comes from. An open link alone proves nothing during a
+   * partition, and the last data of a closed one may have been delayed.
    */
-  noteData(): void {
+  noteData(myself: ClusterNode): void {
     const { applier, history, link } = this.parts.replication;
-    const { lastData, master } = this;
-    if (master === undefined || this.seenSinceFollowedMs === undefined) return;
-    const isFlowing = applier.master !== undefined && history.offset !== lastData?.offset;
-    if (link.upCount === lastData?.links && !isFlowing) return;
-    this.lastData = {
-      masterEpoch: master.configEpoch,
-      links: link.upCount,
-      offset: history.offset,
-    };
+    const { master, noted } = this;
+    const { offset } = history;
+    this.noted = { links: link.upCount, offset, heardMs: master?.offsetMs ?? 0 };
+    if (master === undefined) {
+      this.masterEpoch = myself.configEpoch;
+      return;
+    }
+    const isInStep = master.offsetMs !== noted.heardMs && master.offset === offset;
+    const isFlowing = applier.master !== undefined && (offset !== noted.offset || isInStep);
+    const isNewLink = link.upCount !== noted.links && this.seenSinceFollowedMs !== undefined;
+    if (isFlowing || isNewLink) this.masterEpoch = master.configEpoch;
   }
 
   /** @param master undefined to become a master */
   follow(master: ClusterNode | undefined): void {
     const { replication, scripting } = this.parts;
-    this.noteData();
     this.seenBeforeMs = master?.shardId === this.dataShard ? this.masterSeenMs : undefined;
     const isSameMaster = master === this.master;
     this.setMaster(master);
@@ -130,7 +134,7 @@ export class NodeRole implements ServerFacts {
       id: history.id,
       previousId: history.id2,
       offset,
-      masterEpoch: this.lastData?.masterEpoch,
+      masterEpoch: this.masterEpoch,
     };
   }
 

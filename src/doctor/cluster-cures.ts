@@ -43,7 +43,7 @@ export function downCure(
   const replicas = replicasOf(member, view.members).filter(isWorking);
   const successor = replicas.find(({ id }) => !hasMissedImport(readingOf(id)));
   if (successor !== undefined)
-    return `If its replica ${successor.name} does not take over, send that replica \`CLUSTER FAILOVER FORCE\`. Then run the doctor again.`;
+    return `If its replica ${successor.name} does not take over, it may lack writes, so start the master again if it still has its data. Otherwise send that replica \`CLUSTER FAILOVER FORCE\`. Then run the doctor again.`;
   if (replicas.length > 0)
     return `${revive} Its replica ${replicas[0]!.name} lacks the keys of a slot migration. Only if the master's data is lost for good, send that replica \`CLUSTER FAILOVER FORCE\`.`;
   return `${revive} If its data is lost for good, run ${forget}, and then run the doctor again.`;

@@ -65,6 +65,46 @@ test('it waits for its master, says why, and is elected once it has caught up', 
   expect(await ask(replica, 'GET c')).toBe('1');
 });
 
+test.each(['restarts', 'freezes'])(
+  'a former master that %s says that it has missed an import',
+  async (how) => {
+    const { ask, importInto, master, pass, replica } = await start();
+    const lines: string[] = [];
+    master.onLog = (line) => lines.push(line);
+    if (how === 'restarts') master.dies(true);
+    else master.host.sleeps(10_000);
+    await pass(6);
+    await importInto(replica);
+    replica.dies(true);
+    if (how === 'restarts') master.start();
+    await pass(12);
+    expect(await ask(master, 'CLUSTER EXPLAIN PROBLEMS')).toContain('import-missed');
+    expect(lines.findLast((line) => line.includes('unable to failover'))).toContain('lacks keys');
+  },
+);
+
+test('a replica that has synced before it hears of the import is elected', async () => {
+  const { ask, importInto, isolate, master, pass, replica, restart } = await start(6, {
+    'repl-ping-replica-period': 100,
+    'repl-timeout': 200,
+  });
+  isolate(replica);
+  await pass(5);
+  await importInto(master);
+  await restart(master);
+  const { state } = replica.cluster;
+  const { receive } = state;
+  state.receive = () => {};
+  isolate(replica, false);
+  await pass(3);
+  expect(replica.text('c')).toBe('1');
+  state.receive = receive;
+  await pass(4);
+  master.dies(true);
+  await pass(8);
+  expect(await ask(replica, 'GET c')).toBe('1');
+});
+
 test('the other masters remember the import after their restart', async () => {
   const { importInto, master, miss, pass, replica, servers } = await start();
   await miss(replica, async () => {

@@ -145,15 +145,15 @@ export class Election {
       this.reset();
       return;
     }
+    if (!isManual && isHeldByImport(view)) {
+      this.explain(MISSED_IMPORT.join(' '));
+      return;
+    }
     if (!isManual && !hasFreshData(view, view.facts.isMasterYielding === true)) {
       this.explain(
         'Disconnected from master for longer than allowed. ' +
           "Please check the 'cluster-replica-validity-factor' configuration option.",
       );
-      return;
-    }
-    if (!isManual && isHeldByImport(view)) {
-      this.explain(MISSED_IMPORT.join(' '));
       return;
     }
     if (view.facts.isHeldByScript) {

@@ -27,7 +27,7 @@ export function hasMissedImport({ facts, myself: { master } }: ClusterView): boo
   const continues = historyOf(data.previousId) === history && master.offset >= offset;
   if (historyOf(data.id) === history || continues) return data.offset < offset;
   // Offsets of different histories cannot be compared. A later history has a later epoch.
-  return data.masterEpoch !== undefined && data.masterEpoch < epoch;
+  return data.masterEpoch < epoch;
 }
 
 export function historyOf(replicationId: string): string {

@@ -46,8 +46,11 @@ export interface DataPosition {
   readonly id: string;
   readonly previousId: string;
   readonly offset: number;
-  /** On a replica: its master's config epoch when data last arrived from it, if any has. */
-  readonly masterEpoch: number | undefined;
+  /**
+   * The config epoch of the master that the latest data came from, at that time. That may be this node.
+   * For data from disk, it is the shard's epoch in nodes.conf, which is never lower.
+   */
+  readonly masterEpoch: number;
 }
 
 /** What the state machine reads from the server. */

@@ -39,6 +39,6 @@ export const replicaBugs: Readonly<Record<string, Bug<ClusterServer>>> = {
 
   /** A replica notices a missed import only in the replication history in which it was made. */
   comparesOffsetsOnly({ cluster }) {
-    cluster['role'].noteData = () => {};
+    Object.defineProperty(cluster['role'], 'masterEpoch', { get: () => Infinity, set() {} });
   },
 };
