@@ -169,7 +169,10 @@ export class Takeover {
       return this.failed(outcome, 'disk', () => this.flush());
     }
     persistence.rdbSaves.forgetChanges();
-    if (base?.hasFailed === false) aof.begin(base.manifest, base.sizes, base.digests);
+    if (base?.hasFailed === false) {
+      const failure = aof.begin(base.manifest, base.sizes, base.digests);
+      if (failure === undefined) persistence.appendOnly.rewriter.forgetFailures();
+    }
     aof.resume();
     return { kind: 'loaded', db: source.savedPosition.db };
   }

@@ -114,6 +114,16 @@ describe.skipIf(lacks(ROOT_NAMESPACES))('a server on a mounted volume', () => {
       await server.logs(/AOF health is 'ok' again/);
     });
 
+    test('forgets a failed rewrite when a full sync gives it a new base file', async () => {
+      const { client, dir, forceFullSync, info, run, server } = await replicate('10m');
+      run(`head -c 5000000 /dev/zero > ${dir}/filler`);
+      await ask(client, 'BGREWRITEAOF');
+      await server.logs(/AOF rewrite terminated with error/);
+      run(`rm ${dir}/filler`);
+      forceFullSync();
+      await expect.poll(info).toContain('aof_last_bgrewrite_status:ok');
+    });
+
     test('says what to delete if kept files leave no room for a full sync', async () => {
       const { dir, forceFullSync, isSynced, run, server } = await replicate('5m');
       run(`cd ${dir}; mkdir dump.rdb.kept; head -c 500000 /dev/zero > dump.rdb.kept/dump.rdb`);

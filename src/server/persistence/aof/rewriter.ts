@@ -132,6 +132,12 @@ export class AofRewriter {
     this.failures = 0;
   }
 
+  /** The AOF has a new base file, from a rewrite or a full sync. */
+  forgetFailures(): void {
+    this.hasFailed = false;
+    this.failures = 0;
+  }
+
   /** BGREWRITEAOF. @returns a promise if the switch to a new incr file is still in progress */
   request(): RewriteRequest | Promise<RewriteRequest> {
     if (this.isRunning && !this.isRepair) return 'in progress';
@@ -370,8 +376,7 @@ export class AofRewriter {
         if (isReplaced) {
           if (aof.folder.rescueName === undefined)
             this.parts.locks.release(this.parts.config.values.appendonly);
-          this.hasFailed = false;
-          this.failures = 0;
+          this.forgetFailures();
           log.notice('Background AOF rewrite finished successfully');
         } else {
           this.failed();
