@@ -12,11 +12,15 @@ warn() {
   echo "entrypoint: $*" >&2
 }
 
-# Makes $1 the server's user, if switching to it works. A uid without an account is also its own gid.
+# Makes $1 (USER or USER:GROUP) the server's user, if switching to it works. A uid without an account is also its own gid.
 choose_user() {
-  gid=$(id -g "$1" 2>/dev/null) || gid=$1
-  switch="setpriv --reuid $1 --regid $gid --clear-groups"
-  $switch true 2>/dev/null && user=$1 group=$gid as_user=$switch
+  name=${1%%:*}
+  case $1 in
+    *:*) gid=${1#*:} ;;
+    *) gid=$(id -g "$name" 2>/dev/null) || gid=$name ;;
+  esac
+  switch="setpriv --reuid $name --regid $gid --clear-groups"
+  $switch true 2>/dev/null && user=$name group=$gid as_user=$switch
 }
 
 # Gives a directory and everything in it to the user.

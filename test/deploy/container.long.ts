@@ -114,6 +114,7 @@ describe.skipIf(lacks(ROOT_NAMESPACES))('the image', () => {
     test.each([
       ['node', '1000:1000'],
       ['1234', '1234:1234'],
+      ['1234:5678', '1234:5678'],
     ])('runs as RESPD_USER=%s, whoever owns the volume', async (user, ids) => {
       expect(await startOn({ '.': 999 }, 0o777, `RESPD_USER=${user}`)).toBe(ids);
     });
