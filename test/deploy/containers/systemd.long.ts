@@ -123,7 +123,7 @@ describe.skipIf(lacksForDebian(...REQUIREMENTS))('under systemd', () => {
     }
   });
 
-  test('a replica keeps its data while Redis restarts empty, and takes over from Redis', async () => {
+  test('a replica keeps its data while Redis restarts empty, takes over, and hands back', async () => {
     const [redis, respd] = await bootMachines(2);
     const lines = `'bind *' 'save ""' "requirepass $REDISCLI_AUTH" "masterauth $REDISCLI_AUTH"`;
     redis.run(`printf '%s\\n' ${lines} >> /etc/redis/redis.conf`);
@@ -141,6 +141,13 @@ describe.skipIf(lacksForDebian(...REQUIREMENTS))('under systemd', () => {
     expect(respd.run('respd cli CONFIG GET replica-refuse-empty-master')).toMatch(/restarted$/);
     respd.run('respd cli SET a third');
     await expect.poll(() => redis.run('redis-cli GET a')).toBe('third');
+
+    await expect.poll(() => respd.run('respd cli INFO replication')).toContain('state=online');
+    expect(follow(respd, 'hand back to Redis')).toMatch(/^slave$/m);
+    redis.run('redis-cli SET a fourth; redis-cli SAVE; systemctl restart redis-server');
+    await respd.reboot();
+    await expect.poll(() => respd.run('respd cli GET a')).toBe('fourth');
+    expect(redis.run('redis-cli ROLE')).toMatch(/^master/);
   });
 
   test('with TLS, a renewal ends the warning, and backups and failovers still work', async () => {
@@ -177,11 +184,12 @@ describe.skipIf(lacksForDebian(...REQUIREMENTS))('under systemd', () => {
     }
     three.run('systemctl disable --now respd');
     for (const machine of machines) {
-      machine.profile += exportsOf('add a Sentinel');
+      machine.profile += /^sentinel_password=.*\n/m.exec(block('add a Sentinel'))![0];
       follow(machine, 'add a Sentinel', (text) => text.replace('<<EOF\n', `$&${lines}`));
     }
-    const doctor = () => three.run('respd doctor 127.0.0.1:26379 || true');
+    const doctor = () => three.run(`${block('check the Sentinels').trim()} || true`);
     await expect.poll(doctor).toMatch(/^OK: .* 5 nodes checked/);
+    expect(one.run('respd doctor')).toMatch(/^OK/);
     if (kind === 'TLS') {
       issueCertificate(three, 80);
       three.run(block('renew').split('\n')[0]);
