@@ -82,7 +82,11 @@ export const EXCEPTIONS: Record<string, Record<string, string>> = {
       OTHER_NAME,
   },
   '0.8.0': BEFORE_0_9,
-  '0.9.0': SPIES,
+  '0.9.0': {
+    ...SPIES,
+    'cli/client/transfer.test.ts: on a terminal, an export asks before it replaces a file that is not empty':
+      'That question broke the scripts of 0.8.0, which waited for ever on a terminal.',
+  },
 };
 
 /** These files of test/package are not run. They measure or install the package, and use no interface. */
