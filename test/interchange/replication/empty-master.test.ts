@@ -1,5 +1,4 @@
 /** `replica-refuse-empty-master restarted` under a master that cannot say how it has started. */
-import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { Opened } from '../../support/opened.js';
 import { lacksSuccessors, SUCCESSORS, startSuccessor } from '../../support/redis-8-valkey.js';
@@ -9,11 +8,12 @@ const opened = new Opened();
 
 /** Syncs twice. @returns the replica's warnings about the directive after each sync */
 async function warningsUnder(master: { port: number }, value: string): Promise<number[]> {
-  const logfile = `${opened.folder()}/log`;
+  const warnings: string[] = [];
+  const log = { warning: (line: string) => warnings.push(line) };
   const client = await opened.client(master);
   await ask(client, 'CONFIG SET repl-diskless-sync-delay 0');
   await ask(client, 'SET a 1');
-  const replica = await opened.server({ logfile, 'replica-refuse-empty-master': value });
+  const replica = await opened.server({ log, 'replica-refuse-empty-master': value });
   replica.call('REPLICAOF', '127.0.0.1', master.port);
   const counts = [];
   for (const n of ['2', '3']) {
@@ -22,7 +22,7 @@ async function warningsUnder(master: { port: number }, value: string): Promise<n
     await expect
       .poll(() => replica.call('INFO', 'keyspace').includes('db0') && replica.call('GET', 'a'))
       .toBe(n);
-    counts.push(readFileSync(logfile, 'utf8').split('cannot protect this replica').length - 1);
+    counts.push(warnings.filter((line) => line.includes('cannot protect this replica')).length);
   }
   return counts;
 }
