@@ -34,7 +34,8 @@ export function sendStaticFile(response: ServerResponse, pathname: string): void
   const text = LIBRARY_FILES.get(name)?.() ?? (Object.hasOwn(page, name) ? page[name] : undefined);
   if (text === undefined) throw new HttpError(404, 'There is no such page.');
   const content = Buffer.from(text);
-  const tag = `"${xxhash.h32(content, 0).toString(16)}"`;
+  // For any other input than an ArrayBuffer, xxhashjs calls the deprecated `new Buffer`.
+  const tag = `"${xxhash.h32(new Uint8Array(content).buffer, 0).toString(16)}"`;
   const headers = { ETag: tag, 'Cache-Control': 'no-cache' };
   if (response.req.headers['if-none-match'] === tag) response.writeHead(304, headers).end();
   else send(response, 200, CONTENT_TYPES[extname(name)]!, content, headers);

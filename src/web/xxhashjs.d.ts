@@ -4,7 +4,7 @@ declare module 'xxhashjs' {
     toString(radix: number): string;
   }
   const xxhash: {
-    h32(bytes: Buffer, seed: number): Uint32;
+    h32(bytes: ArrayBuffer, seed: number): Uint32;
   };
   export default xxhash;
 }
