@@ -6,7 +6,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { URLSearchParams } from 'node:url';
 import type { Server } from '../app/server.js';
-import { setTimeout } from '../platform/timers.js';
+import { dateNow, setTimeout } from '../platform/timers.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import { CommandError } from '../server/network/link.js';
 import { ACTIONS, ENDPOINTS, SENTINEL_ENDPOINTS } from './api/routes.js';
@@ -77,7 +77,9 @@ export class UiApi {
       if (endpoint !== undefined) await connections.expectAccess();
       if (!isPoll) await connections.select(query.get('db' satisfies keyof DatabaseRequest) ?? '0');
       const settings = this.server.config.values;
-      return ask({ link, connections, query, history, settings, ownClients: this.sessions.count });
+      const ownClients = this.sessions.count;
+      const clockAheadMs = Math.max(0, this.server.clock.now() - dateNow());
+      return ask({ link, connections, query, history, settings, ownClients, clockAheadMs });
     };
     const answer = await (isPoll ? task() : session.enqueue(task)).catch((error) => {
       throw withHeaders(error, headers);

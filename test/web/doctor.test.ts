@@ -25,6 +25,17 @@ it('checks all nodes of a cluster, and names one that does not answer', async ()
   );
 });
 
+it('tells how far a test has advanced the clock', async () => {
+  const server = await opened.server({ 'http-port': 'any' });
+  const visitor = new Visitor(server.httpPort);
+  const minutesAhead = async () =>
+    Math.round((await visitor.ask('doctor')).json.clockAheadMs / 60_000);
+  server.advance(120_000);
+  expect(await minutesAhead()).toBe(2);
+  await server.reset();
+  expect(await minutesAhead()).toBe(0);
+});
+
 it('sends no forbidden command, and does not keep a session from expiring', async () => {
   const server = await opened.server({
     'http-port': 'any',

@@ -24,6 +24,8 @@ export interface ApiRequest<R extends EndpointRoute> {
   readonly history: History;
   /** The number of the server's clients that are web UI sessions. */
   readonly ownClients: number;
+  /** How far the server's clock is ahead of the system clock. Only tests move it. */
+  readonly clockAheadMs: number;
   /** The directives that every user must know to interpret a result, even without CONFIG GET. */
   readonly settings: Pick<
     Server['config']['values'],

@@ -105,7 +105,7 @@ interface Routes {
   'command-hint': Post<{ line: string }, CommandHint>;
 
   overview: Get<{ since?: number }, Overview>;
-  doctor: Get<Empty, DoctorReport>;
+  doctor: Get<Empty, DoctorReport & { clockAheadMs: number }>;
   'cluster-keys': Get<Empty, ClusterKeys>;
   databases: Get<Empty, DatabaseListing>;
   slowlog: Get<Empty, SlowLogEntry[]>;

@@ -29,6 +29,16 @@ describeUi("the doctor's findings", (ui) => {
     await ui.look('no-findings');
   });
 
+  it.skipIf(ui.isCluster)("shows that the server's clock is ahead, until a reset", async () => {
+    const server = await opened.server({ 'http-port': 'any' });
+    server.advance(7_300_000);
+    await ui.page.goto(`http://127.0.0.1:${server.httpPort}/#keys`);
+    await ui.page.getByText("The server's clock is 2 h 1 min ahead").waitFor();
+    await ui.look('clock');
+    await server.reset();
+    await ui.page.locator('#clock').waitFor({ state: 'hidden' });
+  });
+
   it.skipIf(ui.isCluster)('shows MISCONF', async () => {
     const { dir, info, run, server } = await opened.start({
       'http-port': 'any',

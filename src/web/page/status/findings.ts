@@ -1,6 +1,10 @@
-/** The doctor's findings: all of them on the overview, and the worst in a banner above the other views. */
+/**
+ * The doctor's findings: all of them on the overview, and the worst in a banner above the other views. The same reply
+ * tells whether a test has moved the server's clock.
+ */
 import type { DoctorReport, Finding, Skipped } from '../../../doctor/report.js';
 import { ApiError, ask, byId, el } from '../dom.js';
+import * as format from '../format.js';
 
 const REFRESH_MS = 10_000;
 
@@ -12,11 +16,13 @@ export async function watchFindings(signal: AbortSignal) {
   signal.addEventListener('abort', () => {
     byId('banner').replaceChildren();
     panel().replaceChildren();
+    showClock(0);
   });
   for (let shown = ''; !signal.aborted; await nextRound()) {
     const report = await ask('doctor').catch((error: Error) => error);
     if (signal.aborted) return;
-    const text = report instanceof Error ? '' : JSON.stringify(report);
+    showClock(report instanceof Error ? 0 : report.clockAheadMs);
+    const text = report instanceof Error ? '' : JSON.stringify({ ...report, clockAheadMs: 0 });
     if (report instanceof Error) {
       const hasExpired = report instanceof ApiError && report.status === 401;
       const reason = hasExpired ? 'The session has ended.' : report.message;
@@ -28,6 +34,12 @@ export async function watchFindings(signal: AbortSignal) {
     } else if (text !== shown) show(report);
     shown = text;
   }
+}
+
+function showClock(aheadMs: number) {
+  byId('clock').hidden = aheadMs < 1000;
+  byId('clock').textContent =
+    `The server's clock is ${format.duration(aheadMs / 1000)} ahead, because a test has advanced it. TTLs count from that time.`;
 }
 
 async function nextRound() {
