@@ -39,7 +39,7 @@ export type {
   TestSentinels,
   TestServer,
 } from './library/remote/types.js';
-export type { Fault, RespdServer, Snapshot } from './library/server-types.js';
+export type { AdvanceOptions, Fault, RespdServer, Snapshot } from './library/server-types.js';
 export { type SharedServerOptions, sharedServer } from './library/shared-server.js';
 export { ConfigError } from './server/config/config-error.js';
 export type { DirectiveOptions } from './server/config/directives/index.js';

@@ -11,7 +11,7 @@
 import type { Server } from '../app/server.js';
 import type { MovableClock } from '../server/clock/clock.js';
 import { JumpingClock } from '../server/clock/jumping-clock.js';
-import { expectDuration } from './testing/helper-arguments.js';
+import { expectDuration, runningPeriodOf } from './testing/helper-arguments.js';
 
 /** The length of each end: long enough for the tasks that run once a second. */
 const EDGE_MS = 2000;
@@ -21,13 +21,12 @@ const GAP_SHARE = 0.25;
 const LAST_DATE_MS = 8.64e15;
 
 /**
- * How far `advance(ms)` moves a clock. A running clock continues to the next millisecond, as a real wait does.
- * A key with a TTL of `ms` would otherwise be gone or not, depending on the speed of the machine.
+ * How far `advance(ms)` moves a clock.
  * @throws RangeError unless `ms` is a period that the clock can advance by
  */
 export function periodOf(clock: MovableClock, ms: number): number {
   expectDuration(ms, LAST_DATE_MS - clock.now());
-  return clock instanceof JumpingClock && ms > 0 ? Math.floor(ms) + 1 : ms;
+  return clock instanceof JumpingClock ? runningPeriodOf(ms) : ms;
 }
 
 /** When it returns, all expired keys have been removed, and all output has been written to the clients. */

@@ -26,6 +26,7 @@ import { keepAwake } from './keep-awake.js';
 import { hasFiles, PORTS, type StartOptions } from './own-options.js';
 import { temporaryCertificateOf } from './preparation.js';
 import type {
+  AdvanceOptions,
   CallOptions,
   CallReply,
   ClientCounts,
@@ -44,6 +45,7 @@ import { clear, DataCopy, flush } from './testing/data-copy.js';
 import { DirectCommands } from './testing/direct-commands.js';
 import { CLIENT_KINDS, expectCounts, keepsData } from './testing/helper-arguments.js';
 import { heldCommandsRun, Interception } from './testing/interception.js';
+import { moveDate, movesDate, takeDateBack } from './testing/moved-date.js';
 import { StreamReaders } from './testing/stream-readers.js';
 import { nextTurn, until } from './until.js';
 
@@ -218,8 +220,15 @@ export class EmbeddedServer implements RespdServer {
 
   // ---- test helpers
 
-  advance(ms: number): void {
-    advance(this.core, this.clock, periodOf(this.clock, ms));
+  advance(ms: number, options?: AdvanceOptions): void {
+    advance(this.core, this.clock, this.beginJump(ms, options));
+  }
+
+  /** Moves `Date` first, because a client that the jump wakes will read it. @returns how far the clock is to move */
+  beginJump(ms: number, options: AdvanceOptions | undefined): number {
+    const periodMs = periodOf(this.clock, ms);
+    if (movesDate(options, this.options.clock) && !this.isClosed) moveDate(this, periodMs);
+    return periodMs;
   }
 
   async reset(): Promise<void> {
@@ -247,8 +256,9 @@ export class EmbeddedServer implements RespdServer {
     }
   }
 
-  /** Takes back the jumps of a running clock. @param evenManual whether a manual clock returns to its start */
+  /** Takes back the jumps of `Date` and of a running clock. @param evenManual whether a manual clock returns to its start */
   rewind(evenManual: boolean): void {
+    takeDateBack(this);
     const { clock } = this;
     if (clock instanceof JumpingClock) clock.rewind();
     else if (evenManual && this.options.clock === 'manual') clock.ms = this.startMs;
@@ -425,7 +435,10 @@ export class EmbeddedServer implements RespdServer {
   }
 
   private async stop(): Promise<void> {
-    if (this.isClosed) this.certificate?.release(this);
+    if (this.isClosed) {
+      this.certificate?.release(this);
+      takeDateBack(this);
+    }
     this.interception.held.stop();
     await Promise.all([this.web.stop(), this.core.stop()]);
   }

@@ -6,12 +6,18 @@ export type Variables = Readonly<Record<string, string | undefined>>;
 
 export type Address = { readonly host: string; readonly port: number } | { readonly path: string };
 
+export const DEFAULT_PORT = 6379;
+
+export function isLocalHost(host: string): boolean {
+  return ['localhost', '127.0.0.1', '::1', '0.0.0.0'].includes(host.toLowerCase());
+}
+
 /** @param url the `url` of a server */
 export function addressOf(url: string): Address {
   if (url.startsWith('unix://'))
     return { path: url.slice('unix://'.length).replace(/\?password=.*/, '') };
   const { hostname, port } = new URL(url);
-  return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port) };
+  return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || DEFAULT_PORT) };
 }
 
 /** @param url the `url` of a server */

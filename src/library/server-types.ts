@@ -34,9 +34,10 @@ export interface RespdServer extends AsyncDisposable {
   /**
    * Moves the server's clock forward, and runs the timeouts and background tasks that fall in that period.
    * When it returns, expired keys are gone and their events sent.
+   * With `{ moveDate: true }`, `Date` moves too.
    * @throws RangeError unless `ms` is a non-negative number
    */
-  advance(ms: number): void;
+  advance(ms: number, options?: AdvanceOptions): void;
   /**
    * Prepares for the next test: ends all faults and outages, takes back the jumps of the default clock, and
    * deletes all keys and functions. If the options have `data` or `dataFile`, it restores that data.
@@ -111,6 +112,15 @@ export interface RespdServer extends AsyncDisposable {
    * @throws Error after `timeoutMs` of real time (default: 4,000)
    */
   waitFor(counts: ClientCounts & { timeoutMs?: number | undefined }): Promise<void>;
+}
+
+/** The options of `advance`. */
+export interface AdvanceOptions {
+  /**
+   * Also moves `Date` in the calling thread by the same amount, until `reset()` or `close()`. `Date` keeps running,
+   * and timers are not affected. It cannot be used while a test runner fakes `Date`.
+   */
+  moveDate?: boolean | undefined;
 }
 
 /** An argument of a command. Strings are sent as UTF-8. */

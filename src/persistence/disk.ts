@@ -23,6 +23,7 @@ import {
   utimesSync,
   writeSync,
 } from 'node:fs';
+import { dateNow } from '../platform/timers.js';
 import { fileError } from '../text/system-error.js';
 import { statInBackground } from './background-stat.js';
 import {
@@ -153,10 +154,10 @@ export function diskWith(appending: Appending): Disk {
       ),
     changedMs: (path) => statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? 0,
     touch(path) {
-      const now = new Date();
-      utimesSync(path, now, now);
+      const seconds = dateNow() / 1000;
+      utimesSync(path, seconds, seconds);
     },
-    touchLater: (path) => utimes(path, new Date(), new Date(), () => {}),
+    touchLater: (path) => utimes(path, dateNow() / 1000, dateNow() / 1000, () => {}),
     open(path, mode, like) {
       if (mode === 'whole') return openNewFile(path, flags.whole, { mode: RDB_MODE, like });
       return openNewFile(path, flags[mode], { mode: AOF_MODE, like, needs: OWNER_MODE });

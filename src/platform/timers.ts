@@ -12,5 +12,7 @@ export const clearTimeout = timers.clearTimeout;
 export const setInterval = timers.setInterval;
 export const clearInterval = timers.clearInterval;
 export const nextTick = process.nextTick;
+/** Where a `Date.now` that `advance` has moved keeps the real one. A server may be loaded after such a jump. */
+export const REAL_NOW = Symbol.for('respd.realNow');
 /** Unix time in ms. */
-export const dateNow = Date.now;
+export const dateNow: () => number = Reflect.get(Date.now, REAL_NOW) ?? Date.now;

@@ -4,17 +4,17 @@
  */
 import type { Socket } from 'node:net';
 import { createSibling } from '../library/remote/connection.js';
-import { currentDescriptor, type Descriptor, testVariables } from '../library/remote/descriptor.js';
+import { clientPorts, currentDescriptor, type Descriptor } from '../library/remote/descriptor.js';
 import { watchSockets } from '../platform/sockets.js';
 import { clearInterval, setInterval } from '../platform/timers.js';
-import { isTornDown, setFileVariables } from './jest-sandbox.js';
+import { isTornDown, useServerForFile } from './jest-sandbox.js';
 
 const POLL_MS = 50;
 
 export default async function setup(): Promise<void> {
   if (isTornDown === undefined) throw new Error('respd/jest/isolate needs Jest 29.5 or later.');
   const { close, descriptor } = await createSibling(currentDescriptor());
-  setFileVariables(testVariables(descriptor));
+  useServerForFile(descriptor);
   const watch = watchSockets();
   // An `afterAll` of a setup file would run before those of the test file, which may still use their clients.
   const timer = setInterval(() => {
@@ -29,7 +29,7 @@ export default async function setup(): Promise<void> {
 }
 
 function isConnectedTo(descriptor: Descriptor, socket: Socket): boolean {
-  const ports = (descriptor.nodes ?? [descriptor]).flatMap(({ port, tlsPort }) => [port, tlsPort]);
+  const ports = clientPorts(descriptor);
   return socket.remoteAddress === socket.localAddress && ports.includes(socket.remotePort!);
 }
 

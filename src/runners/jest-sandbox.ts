@@ -3,7 +3,9 @@
  * processes and threads that it starts get the environment of the real one.
  */
 import { runInThisContext } from 'node:vm';
-import { setVariables, type Variables } from '../library/environment.js';
+import { setVariables } from '../library/environment.js';
+import { type Descriptor, testVariables } from '../library/remote/descriptor.js';
+import { useServer } from '../library/remote/other-servers.js';
 
 /** Not a dependency: Jest's `require` provides it, also with `injectGlobals: false`. */
 const JEST_GLOBALS = '@jest/globals';
@@ -12,9 +14,10 @@ const JEST_GLOBALS = '@jest/globals';
 export const isTornDown: (() => boolean) | undefined =
   require(JEST_GLOBALS).jest.isEnvironmentTornDown;
 
-/** Sets variables for this test file, and for what it starts. */
-export function setFileVariables(variables: Variables): void {
-  setVariables(variables);
+/** Sets the variables of a server for this test file, and for what it starts. */
+export function useServerForFile(descriptor: Descriptor): void {
+  useServer(descriptor, isTornDown);
+  const variables = testVariables(descriptor);
   const real: NodeJS.Process = runInThisContext('process');
   const { env } = real;
   const property = Object.getOwnPropertyDescriptor(real, 'env')!;

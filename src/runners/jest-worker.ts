@@ -3,9 +3,11 @@
  * jest.ts has started.
  */
 
-import { testVariables } from '../library/remote/descriptor.js';
-import { setFileVariables } from './jest-sandbox.js';
+import { useServerForFile } from './jest-sandbox.js';
 
 const descriptor = process.env[`RESPD_WORKER_${process.env['JEST_WORKER_ID']}`];
-if (descriptor === undefined) throw new Error("respd/jest/worker needs globalSetup: 'respd/jest'.");
-setFileVariables(testVariables(JSON.parse(descriptor)));
+if (descriptor === undefined)
+  throw new Error(
+    "respd/jest/worker needs globalSetup: 'respd/jest', or a global setup that passes both of its arguments to it.",
+  );
+useServerForFile(JSON.parse(descriptor));

@@ -6,28 +6,37 @@
  */
 import type { CreateServerOptions } from '../library/own-options.js';
 import { createSibling } from '../library/remote/connection.js';
-import { setVariables, startForRunner, testVariables } from './start.js';
+import { addFirstSetup, GlobalServer, setVariables, testVariables } from './global-server.js';
 
 /** The part of Jest's `ProjectConfig` that the setup uses. */
 interface ProjectConfig {
-  readonly setupFiles: readonly string[];
+  readonly setupFiles?: readonly string[];
   readonly testEnvironmentOptions?: { readonly respd?: CreateServerOptions };
 }
 
+/** In watch mode, and with several projects, the setup runs repeatedly. */
+let server: GlobalServer | undefined;
+
+/** A project's own global setup can call this function, and should pass on both of its arguments. */
 export default async function setup(
-  { maxWorkers }: { readonly maxWorkers: number },
-  { setupFiles, testEnvironmentOptions }: ProjectConfig,
+  { maxWorkers = 1 }: { readonly maxWorkers?: number } = {},
+  { setupFiles, testEnvironmentOptions }: ProjectConfig = {},
 ): Promise<void> {
-  const isPerWorker = setupFiles.some((path) => path.endsWith('jest-worker.cjs'));
-  const layout = { isBesideTests: false, isPerWorker };
-  // In watch mode the setup runs repeatedly, so existing servers are reused.
-  process.env['RESPD_WORKER_1'] ??= JSON.stringify(
-    (await startForRunner(testEnvironmentOptions?.respd, layout)).descriptor,
-  );
-  const first = JSON.parse(process.env['RESPD_WORKER_1']);
+  const { env } = process;
+  const isPerWorker = setupFiles?.some((path) => path.endsWith('jest-worker.cjs')) ?? false;
+  // Another copy of respd, as in a monorepo, may have started the server.
+  if (server === undefined && env['RESPD_WORKER_1'] === undefined) {
+    server = new GlobalServer(testEnvironmentOptions?.respd, isPerWorker);
+    process.once('exit', () => server!.endRun());
+  }
+  const json = server ? JSON.stringify(await server.prepare()) : env['RESPD_WORKER_1']!;
+  if (json !== env['RESPD_WORKER_1']) {
+    for (const name of Object.keys(env)) if (/^RESPD_WORKER_\d+$/.test(name)) delete env[name];
+    env['RESPD_WORKER_1'] = json;
+  }
+  const first = JSON.parse(json);
   for (let worker = 2; isPerWorker && worker <= maxWorkers; worker++)
-    process.env[`RESPD_WORKER_${worker}`] ??= JSON.stringify(
-      (await createSibling(first)).descriptor,
-    );
+    env[`RESPD_WORKER_${worker}`] ??= JSON.stringify((await createSibling(first)).descriptor);
   setVariables(testVariables(first));
+  addFirstSetup(setupFiles);
 }

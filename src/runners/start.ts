@@ -1,17 +1,17 @@
 /**
  * What the setups for vitest and Jest share: they start a server after rejecting the options that
- * cannot work in their layout of processes. The ES module entry points get all their imports from
+ * cannot work in their layout of processes. The setup files that are ES modules get all their imports from
  * this file, which is part of the CommonJS bundle.
  */
 import { type CreateServerOptions, expect, writerOf } from '../library/own-options.js';
 import type { Hosted } from '../library/remote/descriptor.js';
 import { startForTests } from '../library/remote/setup-test-server.js';
 
-export { setVariables } from '../library/environment.js';
-export { testVariables } from '../library/remote/descriptor.js';
+export { useServer } from '../library/remote/other-servers.js';
 export { isolate, setupTestServer } from '../library/remote/setup-test-server.js';
+export { providedByVitest } from './vitest-context.js';
 
-interface RunnerLayout {
+export interface RunnerLayout {
   /** Whether the setup runs in the same thread and context as the tests. */
   readonly isBesideTests: boolean;
   /** Whether other servers start with the same options. */

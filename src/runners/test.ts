@@ -2,13 +2,17 @@
 import { clusterHandle, sentinelsHandle } from '../library/remote/deployment-handles.js';
 import { currentDescriptor } from '../library/remote/descriptor.js';
 import { serverHandle } from '../library/remote/handle.js';
+import { watchConnections } from '../library/remote/other-servers.js';
 import type { TestCluster, TestSentinels, TestServer } from '../library/remote/types.js';
+import { SETUP_SERVER } from '../library/testing/moved-date.js';
 
 export { spawnCluster, spawnSentinels, spawnServer } from '../library/remote/spawn.js';
 export type { TestCluster, TestSentinels, TestServer };
 
+watchConnections();
+
 /** The server of `respd run`, `respd/vitest`, `respd/jest`, `respd/node-test` or `setupTestServer`. */
-export const server: TestServer = serverHandle(currentDescriptor);
+export const server: TestServer = serverHandle(currentDescriptor, SETUP_SERVER);
 
 let cluster: TestCluster | undefined;
 let sentinels: TestSentinels | undefined;
@@ -18,7 +22,7 @@ export function currentCluster(): TestCluster {
   const descriptor = currentDescriptor();
   if (descriptor.nodes === undefined || descriptor.masterName !== undefined)
     throw notStarted('cluster', '--cluster');
-  cluster ??= clusterHandle(descriptor);
+  cluster ??= clusterHandle(descriptor, SETUP_SERVER);
   return cluster;
 }
 
@@ -26,7 +30,7 @@ export function currentCluster(): TestCluster {
 export function currentSentinels(): TestSentinels {
   const descriptor = currentDescriptor();
   if (descriptor.masterName === undefined) throw notStarted('Sentinels', '--sentinels');
-  sentinels ??= sentinelsHandle(descriptor);
+  sentinels ??= sentinelsHandle(descriptor, SETUP_SERVER);
   return sentinels;
 }
 

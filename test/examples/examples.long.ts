@@ -76,17 +76,13 @@ function testManual(): void {
     project.install();
   });
 
-  test('the quick start passes alone, and then the setups for vitest and node:test', () => {
-    const [[, quickStart, code]] = files;
-    project.write(quickStart, code);
-    expect(project.run('npx', 'vitest', 'run')).toMatch(/Test Files +1 passed/);
-
+  test('the setups for vitest and node:test pass', () => {
     for (const [, name, text] of files) project.write(name, text);
     const { length } = files.filter(([, name]) => name.includes('.test.'));
     expect(length).toBeGreaterThan(1);
     expect(project.run('npx', 'vitest', 'run')).toContain(`Test Files  ${length} passed`);
-    const [command] = /^node --import .*/m.exec(page)!;
-    expect(project.run('sh', '-c', command)).toMatch(/ pass [1-9]/);
+    const [command] = /^respd run .*/m.exec(page)!;
+    expect(project.run('npx', '-c', command)).toMatch(/ pass [1-9]/);
   });
 }
 

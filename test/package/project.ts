@@ -54,6 +54,7 @@ beforeAll(() => {
     'jest-environment-jsdom@30.5.2',
     'happy-dom@21.0.3',
     'vitest@5.1.2',
+    'dotenv@18.0.10',
     'mocha@12.0.3',
     'redis-memory-server@0.17.1',
     'typescript@5.9.3',

@@ -2,21 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { folder, PORT_GUARD, ROOT, run, write } from './project.js';
+import { ROOT, run, write } from './project.js';
+import { runIn, runTests, writeTest } from './runner-projects.js';
 
 const NODE_24 = 'node@24.24.0';
 const OPTIONS = `{ clock: 'manual', requirepass: 'p@ss', data: { tags: new Set(['a']) } }`;
-
-const IMPORTS = {
-  '{ deepStrictEqual, ok, rejects }': 'node:assert',
-  '{ execFileSync }': 'node:child_process',
-  '{ appendFileSync }': 'node:fs',
-  '{ Socket }': 'node:net',
-  '{ Queue, QueueEvents, Worker }': 'bullmq',
-  '{ Redis }': 'ioredis',
-  '{ createClient }': 'redis',
-  '{ server }': 'respd/test',
-};
 
 const HANDLE = `
 test('variables, options and the handle', async () => {
@@ -104,35 +94,6 @@ test('an absolute expiry time', async () => {
   await Promise.all([worker.close(), events.close(), queue.close(), redis.quit()]);
   deepStrictEqual(token, 'x');
 }, 60_000);`;
-
-/** Writes a test file with the imports that its code uses. */
-function writeTest(path: string, code: string): void {
-  const imports = Object.entries(IMPORTS)
-    .filter(([names]) => names.match(/\w+/g)!.some((name) => code.includes(name)))
-    .map(([names, from]) =>
-      path.endsWith('.cjs')
-        ? `const ${names} = require('${from}');`
-        : `import ${names} from '${from}';`,
-    );
-  write(`runners/${path}`, `${imports.join('\n')}${code}`);
-}
-
-/** Runs a command in a folder of `runners`, without the variables of the vitest that runs this file. */
-function runIn(name: string, command: string): string {
-  const path = `${folder}/node_modules/.bin:${process.env['PATH']}`;
-  const script = `cd runners/${name} && ${command}`;
-  return run('env', '-i', `PATH=${path}`, PORT_GUARD, 'NO_COLOR=1', 'sh', '-c', script);
-}
-
-function runTests(runner: 'jest' | 'vitest', name: string, settings: string, code: string): string {
-  const root = `${runner}-${name}`;
-  const config =
-    runner === 'jest' ? `transform: {}, ${settings}` : `test: { globals: true, ${settings} }`;
-  write(`runners/${root}/package.json`, '{}');
-  write(`runners/${root}/${runner}.config.mjs`, `export default { ${config} };`);
-  writeTest(`${root}/a.test.${runner === 'jest' ? 'cjs' : 'mjs'}`, code);
-  return runIn(root, runner === 'jest' ? 'jest 2>&1' : 'vitest run 2>&1');
-}
 
 describe('the runner setups', () => {
   test.each([

@@ -19,6 +19,7 @@ import {
 } from '../../library/remote/descriptor.js';
 import { joinDirectory } from '../../library/remote/directory.js';
 import { announcePrivateServer } from '../../library/remote/private-servers.js';
+import { forgetWarnings } from '../../library/remote/run-warnings.js';
 import { clearTimeout, setImmediate, setTimeout } from '../../platform/timers.js';
 import { writeAddresses } from '../addresses-file.js';
 import { delayOptimizing } from '../compiler.js';
@@ -137,6 +138,7 @@ async function runCommand(
   const workers = new Workers();
   const outcome = await runChild(command, workers, prefix);
   clearTimeout(timer);
+  forgetWarnings(server.descriptor);
   // A shell uses these two for a command that did not start.
   if (outcome !== 126 && outcome !== 127) await warnIfMissed(true);
   if (wasSignaled() || typeof outcome === 'string') await drain(server, workers, outcome);

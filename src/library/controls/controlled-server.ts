@@ -75,6 +75,7 @@ export class ControlledServer implements ControlOwner, RunServer {
       this.descriptor = {
         ...addressesOf(servers[0]!),
         webUrl: servers[0]!.webUrl,
+        clock: plan.options.clock,
         controlPort: await port.listen(),
         secret: port.secret,
         nodes: deployment?.nodes.map(({ host, name, port, server }) => ({

@@ -7,7 +7,6 @@ import { dateNow } from '../../platform/timers.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import { ConfigError } from '../../server/config/config-error.js';
 import { CommandError } from '../../server/network/link.js';
-import { periodOf } from '../advance.js';
 import type { ServerContext } from '../embedded-boot.js';
 import { EmbeddedServer } from '../embedded-server.js';
 import { FORM_DEFAULTS } from '../form-defaults.js';
@@ -20,6 +19,7 @@ import {
   PORTS,
   type StartOptions,
 } from '../own-options.js';
+import type { AdvanceOptions } from '../server-types.js';
 import { clear, DataCopy } from '../testing/data-copy.js';
 import type { FirstCommands } from '../testing/first-data.js';
 import { heldCommandsRun } from '../testing/interception.js';
@@ -290,8 +290,8 @@ export abstract class Deployment implements RespdDeployment {
     return keepAwake(() => until(unmetCondition, timeoutMs, pass));
   }
 
-  async advance(ms: number): Promise<void> {
-    const periodMs = periodOf(this.nodes[0]!.server.clock, ms);
+  async advance(ms: number, options?: AdvanceOptions): Promise<void> {
+    const periodMs = this.nodes[0]!.server.beginJump(ms, options);
     await keepAwake(() => this.timeline.advance(periodMs, this.timeoutMs));
   }
 }

@@ -1,6 +1,6 @@
 /** The public types of `createCluster` and `createSentinels`: their options and results. */
 import type { CreateServerOptions } from '../own-options.js';
-import type { RespdServer } from '../server-types.js';
+import type { AdvanceOptions, RespdServer } from '../server-types.js';
 
 /**
  * Options of `createCluster`. The options of `createServer` apply to every node, except those for
@@ -80,9 +80,10 @@ export interface RespdDeployment extends AsyncDisposable {
   settled(timeoutMs?: number): Promise<void>;
   /**
    * Moves the clocks of all nodes forward in steps, so that the nodes exchange heartbeats meanwhile.
+   * With `{ moveDate: true }`, `Date` moves too.
    * @throws RangeError unless `ms` is a non-negative number
    */
-  advance(ms: number): Promise<void>;
+  advance(ms: number, options?: AdvanceOptions): Promise<void>;
   /**
    * Prepares for the next test: ends all faults, outages, partitions and slot migrations, takes back the jumps
    * of the default clock, and returns to the initial data.

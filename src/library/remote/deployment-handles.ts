@@ -4,8 +4,9 @@ import type { Descriptor } from './descriptor.js';
 import { dataControls, done, keywords, nodeControls, type Send, senderTo } from './handle.js';
 import type { SpawnedNode, TestCluster, TestDeployment, TestSentinels } from './types.js';
 
-export function clusterHandle(descriptor: Descriptor): TestCluster {
-  const { deployment, nodeAt, send } = partsOf(descriptor);
+/** @param owner identifies the deployment's jumps of `Date` */
+export function clusterHandle(descriptor: Descriptor, owner: unknown): TestCluster {
+  const { deployment, nodeAt, send } = partsOf(descriptor, owner);
   return {
     ...deployment,
     masterOf: async (key) => nodeAt(await send('MASTER', [key])),
@@ -22,8 +23,8 @@ export function clusterHandle(descriptor: Descriptor): TestCluster {
   };
 }
 
-export function sentinelsHandle(descriptor: Descriptor): TestSentinels {
-  const { deployment, nodeAt, send } = partsOf(descriptor);
+export function sentinelsHandle(descriptor: Descriptor, owner: unknown): TestSentinels {
+  const { deployment, nodeAt, send } = partsOf(descriptor, owner);
   return {
     ...deployment,
     name: descriptor.masterName!,
@@ -38,7 +39,7 @@ interface DeploymentParts {
   nodeAt(port: RawReply): SpawnedNode;
 }
 
-function partsOf(descriptor: Descriptor): DeploymentParts {
+function partsOf(descriptor: Descriptor, owner: unknown): DeploymentParts {
   const send = senderTo(() => descriptor);
   const nodes = descriptor.nodes!.map(
     (node, i): SpawnedNode => ({
@@ -52,7 +53,7 @@ function partsOf(descriptor: Descriptor): DeploymentParts {
   );
   const ports = (some: readonly SpawnedNode[]) => some.map(portOf);
   const deployment: TestDeployment = {
-    ...dataControls(send),
+    ...dataControls(send, () => descriptor, owner),
     nodes,
     addresses: descriptor.addresses!,
     cut: async (some, others = nodes) =>

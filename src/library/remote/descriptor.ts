@@ -36,6 +36,8 @@ export type ServerAddresses = Pick<RespdServer, 'url' | 'port' | 'tlsPort' | 'ht
 export interface Descriptor extends ServerAddresses {
   /** The URL of the web UI, or ''. */
   readonly webUrl: string;
+  /** The option of that name, if it was given. */
+  readonly clock?: string | undefined;
   readonly controlPort: number;
   readonly secret: string;
   readonly nodes?: readonly (ServerAddresses & { readonly host: string; readonly name: string })[];
@@ -79,9 +81,20 @@ export function testVariables(descriptor: Descriptor): Variables {
   };
 }
 
+/** The TCP ports on which the server, or the nodes of the deployment, serve clients. */
+export function clientPorts(descriptor: Descriptor): number[] {
+  return (descriptor.nodes ?? [descriptor]).flatMap(({ port, tlsPort }) => [port, tlsPort]);
+}
+
+/** @returns undefined if no setup has run */
+export function descriptorOfSetup(): Descriptor | undefined {
+  const json = process.env[DESCRIPTOR_VARIABLE];
+  return json === undefined ? undefined : JSON.parse(json);
+}
+
 /** @throws Error if no setup has run */
 export function currentDescriptor(): Descriptor {
-  const json = process.env[DESCRIPTOR_VARIABLE];
-  if (json === undefined) throw new Error(NO_SETUP);
-  return JSON.parse(json);
+  const descriptor = descriptorOfSetup();
+  if (descriptor === undefined) throw new Error(NO_SETUP);
+  return descriptor;
 }

@@ -13,7 +13,9 @@ import {
   expectFaultOptions,
   type FaultKind,
   keepsData,
+  runningPeriodOf,
 } from '../testing/helper-arguments.js';
+import { moveDate, movesDate, takeDateBack } from '../testing/moved-date.js';
 import { recordedWord } from '../testing/recorded-word.js';
 import { ControlConnection } from './connection.js';
 import type { Descriptor } from './descriptor.js';
@@ -38,7 +40,8 @@ export function senderTo(describe: () => Descriptor): Send {
   };
 }
 
-export function serverHandle(describe: () => Descriptor): TestServer {
+/** @param owner identifies the server's jumps of `Date` */
+export function serverHandle(describe: () => Descriptor, owner: unknown): TestServer {
   const send = senderTo(describe);
   return {
     get url() {
@@ -56,18 +59,28 @@ export function serverHandle(describe: () => Descriptor): TestServer {
     get caFile() {
       return describe().caFile;
     },
-    ...dataControls(send),
+    ...dataControls(send, describe, owner),
     ...nodeControls(send, []),
   };
 }
 
-export function dataControls(send: Send): DataControls {
+export function dataControls(send: Send, describe: () => Descriptor, owner: unknown): DataControls {
   return {
-    reset: () => done(send('RESET')),
+    reset() {
+      takeDateBack(owner);
+      return done(send('RESET'));
+    },
     flush: () => done(send('FLUSH')),
-    async advance(ms) {
+    async advance(ms, options) {
       expectDuration(ms, Number.POSITIVE_INFINITY);
-      await send('ADVANCE', [ms]);
+      const { clock } = describe();
+      const periodMs = clock === 'manual' ? ms : runningPeriodOf(ms);
+      // `Date` moves first, because a client that the jump wakes will read it.
+      const undo = movesDate(options, clock) ? moveDate(owner, periodMs) : undefined;
+      await send('ADVANCE', [ms]).catch((error) => {
+        undo?.();
+        throw error;
+      });
     },
     async snapshot() {
       const id = randomUUID();

@@ -1,10 +1,12 @@
 /** Starts the server of a test runner's setup, away from the thread of the tests wherever that is possible. */
 import { threadId } from 'node:worker_threads';
-import { setVariables } from '../environment.js';
 import { type CreateServerOptions, expectOptions, givenOptions } from '../own-options.js';
+import { SETUP_SERVER, takeDateBack } from '../testing/moved-date.js';
 import { createSibling } from './connection.js';
-import { currentDescriptor, type Hosted, type Plan, testVariables } from './descriptor.js';
+import { currentDescriptor, type Hosted, type Plan } from './descriptor.js';
 import { needsCallersThread } from './host-program.js';
+import { useServer } from './other-servers.js';
+import { forgetWarnings } from './run-warnings.js';
 import { startThread } from './thread.js';
 
 /** The server does not keep the process alive. @throws the errors of `createServer` */
@@ -37,8 +39,10 @@ async function startHere(plan: Plan): Promise<Hosted> {
  * @throws the errors of `createServer`
  */
 export async function setupTestServer(options: CreateServerOptions = {}): Promise<void> {
-  if (claim('RESPD_TEST_OWNER'))
-    setVariables(testVariables((await startForTests(options)).descriptor));
+  if (!claim('RESPD_TEST_OWNER')) return;
+  const { descriptor } = await startForTests(options);
+  useServer(descriptor);
+  process.once('exit', () => forgetWarnings(descriptor));
 }
 
 /** Gives this test file a new server from the host that the environment names. */
@@ -48,9 +52,10 @@ export async function isolate(): Promise<void> {
   const worker = globalThis as { respdIsolation?: { root: Hosted['descriptor']; hosted?: Hosted } };
   worker.respdIsolation ??= { root: currentDescriptor() };
   const state = worker.respdIsolation;
+  takeDateBack(SETUP_SERVER);
   await state.hosted?.close();
   state.hosted = await createSibling(state.root);
-  setVariables(testVariables(state.hosted.descriptor));
+  useServer(state.hosted.descriptor);
 }
 
 /**

@@ -1,6 +1,7 @@
 /** `spawnServer`, `spawnCluster` and `spawnSentinels`: hosts in threads of their own, and the handles to them. */
 import type { CreateClusterOptions, CreateSentinelsOptions } from '../deployments/types.js';
 import type { CreateServerOptions } from '../own-options.js';
+import { takeDateBack } from '../testing/moved-date.js';
 import { clusterHandle, sentinelsHandle } from './deployment-handles.js';
 import type { Hosted } from './descriptor.js';
 import { serverHandle } from './handle.js';
@@ -15,20 +16,28 @@ export async function spawnServer(options: CreateServerOptions = {}): Promise<Sp
   return closableHandle(await startThread({ kind: 'server', options }));
 }
 
-export function closableHandle({ close, descriptor }: Hosted): SpawnedServer {
-  return { ...serverHandle(() => descriptor), close, [Symbol.asyncDispose]: close };
+export function closableHandle(hosted: Hosted): SpawnedServer {
+  return { ...serverHandle(() => hosted.descriptor, hosted), ...closingOf(hosted) };
+}
+
+function closingOf(hosted: Hosted): Pick<SpawnedServer, 'close' | typeof Symbol.asyncDispose> {
+  const close = () => {
+    takeDateBack(hosted);
+    return hosted.close();
+  };
+  return { close, [Symbol.asyncDispose]: close };
 }
 
 /** Like `createCluster`, in a thread of its own. */
 export async function spawnCluster(options: CreateClusterOptions = {}): Promise<SpawnedCluster> {
-  const { close, descriptor } = await startThread({ kind: 'cluster', options });
-  return { ...clusterHandle(descriptor), close, [Symbol.asyncDispose]: close };
+  const hosted = await startThread({ kind: 'cluster', options });
+  return { ...clusterHandle(hosted.descriptor, hosted), ...closingOf(hosted) };
 }
 
 /** Like `createSentinels`, in a thread of its own. */
 export async function spawnSentinels(
   options: CreateSentinelsOptions = {},
 ): Promise<SpawnedSentinels> {
-  const { close, descriptor } = await startThread({ kind: 'sentinels', options });
-  return { ...sentinelsHandle(descriptor), close, [Symbol.asyncDispose]: close };
+  const hosted = await startThread({ kind: 'sentinels', options });
+  return { ...sentinelsHandle(hosted.descriptor, hosted), ...closingOf(hosted) };
 }

@@ -22,7 +22,7 @@ export interface TestServer
   reset(): Promise<void>;
   /** Deletes the keys of all databases, and all search indexes. */
   flush: Remote<'flush', void>;
-  /** Moves the server's clock forward. */
+  /** Moves the server's clock forward. With `{ moveDate: true }`, `Date` in this thread moves too. */
   advance: Remote<'advance', void>;
   /** Returns the sorted names of the keys that match a KEYS pattern. */
   keys: Remote<'keys', string[]>;

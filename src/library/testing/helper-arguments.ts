@@ -39,6 +39,14 @@ export function expectDuration(ms: number, maxMs: number): void {
   throw new RangeError(`advance() takes a non-negative number of milliseconds, not ${given}.`);
 }
 
+/**
+ * How far `advance(ms)` moves a running clock. It continues to the next millisecond, as a real wait does. A key with a
+ * TTL of `ms` would otherwise be gone or not, depending on the speed of the machine.
+ */
+export function runningPeriodOf(ms: number): number {
+  return ms > 0 ? Math.floor(ms) + 1 : 0;
+}
+
 /** Reads the options of `restart`. @throws TypeError */
 export function keepsData(options: { data?: boolean }): boolean {
   expectNames('restart', options, ['data']);

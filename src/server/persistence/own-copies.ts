@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import type { Disk } from '../../persistence/disk.js';
 import { LogThrottle } from '../../platform/log-throttle.js';
 import { orNone } from '../../platform/or-none.js';
+import { dateNow } from '../../platform/timers.js';
 import { type OwnCopies, ownCopiesText } from '../../text/own-copies.js';
 import { namesFullDisk } from '../../text/system-error.js';
 import type { Config } from '../api/config.js';
@@ -24,7 +25,7 @@ export interface DiskCopiesParts {
 
 export class DiskCopies {
   /** The time of files is the machine's, even if the server has a manual clock. */
-  private readonly startedMs = Date.now();
+  private readonly startedMs = dateNow();
 
   constructor(private readonly parts: DiskCopiesParts) {}
 

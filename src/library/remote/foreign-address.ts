@@ -1,0 +1,45 @@
+/** Tells whether a test's connection is to a Redis server outside the run, and how the test has come by its address. */
+import { readFileSync } from 'node:fs';
+import { orNone } from '../../platform/or-none.js';
+import { currentTestFile } from '../../platform/test-process.js';
+import { addressOf, DEFAULT_PORT, isLocalHost, variablesOf } from '../environment.js';
+import type { Descriptor } from './descriptor.js';
+
+/** @returns undefined unless the address is known to be a Redis server's, and the test did not choose it by a variable */
+export function causeOfForeign(
+  current: Descriptor,
+  host: string,
+  port: number,
+): string | undefined {
+  const { env } = process;
+  const naming = Object.keys(env).filter(
+    (name) => !name.startsWith('RESPD_') && namesAddress(name, env[name], host, port),
+  );
+  if (naming.length === 0 && port !== DEFAULT_PORT) return undefined;
+  const { REDIS_PASSWORD: _, ...own } = variablesOf(current.url);
+  const changed = Object.keys(own).filter((name) => env[name] !== own[name]);
+  if ([...naming, ...changed].some(isStubbedByTest)) return undefined;
+  const overwritten = naming.find((name) => name in own);
+  if (overwritten !== undefined)
+    return `${overwritten} was overwritten after respd's setup. Look for a setup file that assigns it, or a .env file that is loaded with \`override\`.`;
+  if (naming.length > 0)
+    return `That address is in ${naming[0]}, which respd does not set. In a setup file, copy respd's REDIS_URL or REDIS_PORT to it.`;
+  const orRedirect = isLocalHost(host) ? ", or add 'respd/redirect' to the setup files" : '';
+  return `Have the client read process.env.REDIS_URL${orRedirect}.`;
+}
+
+function namesAddress(name: string, value: unknown, host: string, port: number): boolean {
+  if (/REDIS.*PORT$/.test(name)) return Number(value) === port;
+  if (!/^rediss?:\/\//.test(String(value))) return false;
+  return orNone(() => [addressOf(String(value))]).some(
+    (address) => 'host' in address && address.port === port && address.host === host,
+  );
+}
+
+/** Whether the test file mentions the variable other than to read it. */
+function isStubbedByTest(name: string): boolean {
+  const [source = ''] = orNone(() => [readFileSync(currentTestFile()!, 'utf8')]);
+  const word = name.replace(/\W/g, '.');
+  const read = `(?<!delete\\s+\\S*)env(?:\\.${word}\\b|\\[.${word}.\\])(?!\\s*=[^=])`;
+  return new RegExp(`\\b${word}\\b`).test(source.replace(new RegExp(read, 'g'), ''));
+}

@@ -1,0 +1,72 @@
+/**
+ * Hooks on this thread's outgoing connections. They replace `net.Socket.prototype.connect`, which `net.connect` and
+ * `tls.connect` call, so they cover every client library. Node.js 20's diagnostics channel misses TLS and the address.
+ */
+import { Socket } from 'node:net';
+import { runInThisContext } from 'node:vm';
+
+/** The options of `connect` that name its destination. */
+export interface Target {
+  readonly host?: unknown;
+  readonly port?: unknown;
+  readonly path?: unknown;
+}
+
+type Observer = (socket: Socket, args: unknown[]) => void;
+
+interface Hooks {
+  /** @returns the arguments to connect with */
+  redirect?: (args: unknown[]) => unknown[];
+  observe(observer: Observer): void;
+}
+
+/**
+ * Jest runs this module in a new sandbox for each test file, while the prototype stays. So the wrapper is made once,
+ * outside the sandbox, and holds the observer weakly. It would otherwise keep the sandbox in memory.
+ */
+const WRAP = `(prototype) => {
+  const { connect } = prototype;
+  let observer;
+  const hooks = { observe: (callback) => { observer = new WeakRef(callback); } };
+  prototype.connect = function (...given) {
+    const args = hooks.redirect?.(given) ?? given;
+    observer?.deref()?.(this, args);
+    return connect.apply(this, args);
+  };
+  return hooks;
+}`;
+const HOOKS = Symbol.for('respd.connectHooks');
+
+function hooks(): Hooks {
+  const prototype = Socket.prototype as { [HOOKS]?: Hooks };
+  if (prototype[HOOKS] === undefined)
+    Object.defineProperty(prototype, HOOKS, { value: runInThisContext(WRAP)(prototype) });
+  return prototype[HOOKS]!;
+}
+
+/** Replaces any earlier redirect. @param redirect returns other options to connect with, if any */
+export function redirectConnections(redirect: (target: Target) => Target | undefined): void {
+  hooks().redirect = (args) => {
+    const other = redirect(targetOf(args));
+    return other === undefined
+      ? args
+      : [other, args.flat().find((arg) => typeof arg === 'function')];
+  };
+}
+
+/**
+ * Replaces any earlier observer. It sees the target after a redirect.
+ * @returns an object that the caller must keep for as long as it wants to be called
+ */
+export function observeConnections(observe: (socket: Socket, target: Target) => void): object {
+  const observer: Observer = (socket, args) => observe(socket, targetOf(args));
+  hooks().observe(observer);
+  return observer;
+}
+
+/** `connect` takes options, or a port and a host. `net.connect` passes them as one array. */
+function targetOf(args: unknown[]): Target {
+  const [first, second] = args.flat();
+  if (typeof first === 'object' && first !== null) return first;
+  return { port: first, host: typeof second === 'string' ? second : undefined };
+}
