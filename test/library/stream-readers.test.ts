@@ -1,4 +1,6 @@
 /** The IDs that XADD generates after a control has removed entries: a reader gets them all, and others see no change. */
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { describe, expect, test } from 'vitest';
 import { createSentinels } from '../../src/index.js';
 import { infoNumber } from '../support/info.js';
@@ -301,5 +303,63 @@ describe('IDs start at the time of the clock again', () => {
     await read;
     server.flush();
     expect(add(server)).toBe('1000-0');
+  });
+});
+
+describe('while connections read ever new names', () => {
+  const names = (prefix, count) => Array.from({ length: count }, (_, i) => `${prefix}${i}`);
+  const streams = (keys, id) => ['STREAMS', keys, keys.map(() => id)].flat();
+  const start = () => opened.server({ ...MANUAL, debugArena: false });
+
+  /** Reads more streams than all connections together may remember. */
+  async function churn(redis, prefix) {
+    for (const batch of names(prefix, 20))
+      await redis.xread(streams(names(`${batch}:`, 5000), '1-1'));
+  }
+
+  /** Blocks a new reader on new streams, and flushes them. @returns the number of streams that remember it */
+  async function remembered(server, count, meanwhile = async () => {}) {
+    const keys = names('s', count);
+    for (const key of keys) add(server, 'x', key);
+    const reader = opened.redis(server);
+    const read = reader.xread(['BLOCK', 0, ...streams(keys, '$')]);
+    await blocked(server);
+    await meanwhile();
+    server.flush();
+    const ids = keys.map((key) => add(server, 'x', key));
+    await read;
+    await reader.quit();
+    server.flush();
+    return ids.filter((id) => id === '1000-1').length;
+  }
+
+  test('an earlier reader is not forgotten', async () => {
+    const server = await start();
+    expect(await remembered(server, 1000, () => churn(opened.redis(server), 'a'))).toBe(1000);
+  });
+
+  test('they share one limit, which spares 32 streams of a later reader, until they close', async () => {
+    const server = await start();
+    const churners = names('c', 3).map((prefix) => ({ prefix, redis: opened.redis(server) }));
+    for (const { prefix, redis } of churners) await churn(redis, prefix);
+    expect(await remembered(server, 1000)).toBe(32);
+    for (const { redis } of churners) redis.disconnect();
+    await gone(server);
+    expect(await remembered(server, 10_000)).toBe(10_000);
+  });
+
+  test('they keep no names in memory', async () => {
+    const server = await start();
+    const redis = opened.redis(server);
+    setFlagsFromString('--expose-gc');
+    const usedBytes = () => {
+      runInNewContext('gc')();
+      return process.memoryUsage().heapUsed;
+    };
+    await redis.ping();
+    const before = usedBytes();
+    for (const batch of names('n'.repeat(2000), 100))
+      await redis.xread(streams(names(`${batch}:`, 100), '1-1'));
+    expect(usedBytes() - before).toBeLessThan(8_000_000);
   });
 });

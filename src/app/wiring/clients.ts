@@ -74,6 +74,7 @@ function releaseClient(server: WiredServer, client: Client): void {
   server.tracking.disable(client);
   server.pubsub.forget(client);
   server.monitors.remove(client);
+  server.streamReaders?.forget(client);
 }
 
 export function makePubsub({ execution, traffic }: WiredServer, messages: MessageBuffer): Pubsub {

@@ -17,6 +17,7 @@ import type { Acl } from '../../server/acl/acl.js';
 import type { Call } from '../../server/api/call.js';
 import type { EmulationApi } from '../../server/api/emulation.js';
 import type { ServerMode } from '../../server/api/server.js';
+import type { StreamReadersApi } from '../../server/api/stream-readers.js';
 import type { Blocking } from '../../server/blocking/blocking.js';
 import type { Pauses } from '../../server/blocking/pauses.js';
 import type { Client } from '../../server/clients/client.js';
@@ -105,6 +106,7 @@ export interface WiredServer {
   readonly runId: string;
   readonly scripting: Scripting;
   readonly sentinel: Sentinel | undefined;
+  readonly streamReaders: StreamReadersApi | undefined;
   readonly slices: TimeSlices<Client>;
   readonly slowCommands: SlowCommands;
   readonly slowLog: SlowLog;

@@ -15,33 +15,36 @@
  *
  * `test-ascending-stream-ids` serves the readers that cannot be recognized: no generated ID is ever repeated.
  *
- * All nodes of a deployment share one instance, which outlives their restarts.
+ * All nodes of a deployment share one instance, which outlives their restarts. Streams are known only by the
+ * hashes of their names, and read-positions.ts limits how many are remembered.
  */
+import { MURMUR_FACTOR, murmur32 } from '../../datastructs/hashing/murmur32.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
+import type { ClientApi } from '../../server/api/client.js';
 import { isWebUi } from '../../server/api/emulation.js';
 import type { StreamCall, StreamReadersApi } from '../../server/api/stream-readers.js';
 import type { Client } from '../../server/clients/client.js';
 import { JumpingClock } from '../../server/clock/jumping-clock.js';
+import { Position, PositionBudget, ReadPositions } from './read-positions.js';
 
-/** Beyond it, the streams that were read first are forgotten. */
-const MAX_STREAMS = 10_000;
+/** The number of groups into which `highest` divides the streams. A power of two. */
+const STREAM_GROUPS = 1024;
+/** To save time, only this much of a name's end is hashed twice. */
+const TAIL_BYTES = 64;
 
-interface Position {
-  /** The highest ID that the reader may know. */
-  readonly id: StreamId;
-  /** What the last read has shown of the client. */
-  kind: 'looks' | 'waits' | 'follows';
-}
-
-/** Keyed by `streamName`. */
-type Positions = Map<string, Position>;
+/** A connection, or the application through `call`, whose internal client must not keep a killed server in memory. */
+type Reader = ClientApi | 'application';
 
 export class StreamReaders implements StreamReadersApi {
-  private readonly readers = new Map<Client, Positions>();
+  private readonly readers = new Map<Reader, ReadPositions>();
+  private readonly budget = new PositionBudget();
   /** The positions of readers whose connections the server has closed. */
-  private readonly interrupted: Positions = new Map();
-  /** For each stream, an upper bound of its readers' positions. It spares almost every XADD a look at them. */
-  private readonly highest: Positions = new Map();
+  private readonly interrupted = new ReadPositions(new PositionBudget());
+  /** For each group of streams, an upper bound of its readers' positions. It spares almost every XADD a look at them. */
+  private readonly highest = new Map<number, StreamId>();
+  /** Scratch space: a position in `readers`, and one in `interrupted`. */
+  private readonly position = new Position();
+  private readonly awaited = new Position();
   /** The latest Unix time that a stream command has seen. An ID beyond it does not come from the clock. */
   private latestMs = 0;
   /** The highest ID that has been generated from the clock, in any stream. */
@@ -55,13 +58,13 @@ export class StreamReaders implements StreamReadersApi {
     blocks: boolean,
   ): void {
     const client = call.client as Client;
-    if (isWebUi(client)) return;
+    if (isWebUi(client) || client.closed) return;
     this.latestMs = Math.max(this.latestMs, call.now);
-    const name = streamName(call, key);
-    const positions = this.positionsOf(client);
-    const continues = positions.get(name)?.id.compare(after) === 0;
-    const position = positionIn(positions, name);
+    const hash = streamHash(call, key);
+    const positions = this.positionsOf(readerOf(client));
+    const { awaited, interrupted, position } = this;
     const { id } = position;
+    const continues = positions.get(hash, position) && id.compare(after) === 0;
     if (!hasDefaultClock(call)) {
       const isAtEnd = lastId === undefined || lastId.compare(after) <= 0;
       position.kind = blocks && (isAtEnd || position.kind === 'waits') ? 'waits' : 'looks';
@@ -70,10 +73,33 @@ export class StreamReaders implements StreamReadersApi {
     id.setZero();
     if (after.ms <= this.latestMs) raise(id, after);
     if (lastId !== undefined && lastId.ms <= this.latestMs) raise(id, lastId);
-    raise(positionIn(this.highest, name).id, id);
-    const awaited = this.interrupted.get(name);
-    if (awaited !== undefined && position.kind !== 'looks' && id.compare(awaited.id) >= 0)
-      this.interrupted.delete(name);
+    positions.set(hash, position);
+    if (id.isZero) return;
+    raise(this.highestOf(hash), id);
+    if (
+      position.kind !== 'looks' &&
+      interrupted.get(hash, awaited) &&
+      id.compare(awaited.id) >= 0
+    ) {
+      awaited.id.setZero();
+      interrupted.set(hash, awaited);
+    }
+  }
+
+  forget(client: ClientApi): void {
+    const positions = this.readers.get(client);
+    if (positions === undefined) return;
+    this.readers.delete(client);
+    positions.release();
+    const { hasEndedFirst, lastCommand } = client as Client;
+    if (hasEndedFirst || lastCommand === 'quit') return;
+    const { awaited, interrupted, position } = this;
+    for (const hash of positions.hashes()) {
+      positions.get(hash, position);
+      interrupted.get(hash, awaited);
+      if (position.kind !== 'looks' && position.id.compare(awaited.id) > 0)
+        interrupted.set(hash, position);
+    }
   }
 
   raiseAboveReaders(call: StreamCall, key: number, id: StreamId): void {
@@ -85,62 +111,59 @@ export class StreamReaders implements StreamReadersApi {
 
   private raiseAbovePositions(call: StreamCall, key: number, id: StreamId): void {
     if (this.highest.size === 0) return;
-    const name = streamName(call, key);
-    const highest = this.highest.get(name);
-    if (highest === undefined || id.compare(highest.id) > 0) return;
-    this.forgetClosed();
-    if (hasDefaultClock(call)) raiseAbove(id, this.interrupted.get(name)?.id);
-    for (const [client, positions] of this.readers) {
-      const position = positions.get(name);
-      if (position?.kind === 'follows' || (position?.kind === 'waits' && client !== call.client))
+    const hash = streamHash(call, key);
+    if (id.compare(this.highestOf(hash)) > 0) return;
+    const { awaited, position } = this;
+    if (hasDefaultClock(call) && this.interrupted.get(hash, awaited)) raiseAbove(id, awaited.id);
+    const writer = readerOf(call.client);
+    for (const [reader, positions] of this.readers) {
+      positions.get(hash, position);
+      if (position.kind === 'follows' || (position.kind === 'waits' && reader !== writer))
         raiseAbove(id, position.id);
     }
   }
 
-  private positionsOf(client: Client): Positions {
-    let positions = this.readers.get(client);
+  private positionsOf(reader: Reader): ReadPositions {
+    let positions = this.readers.get(reader);
     if (positions === undefined) {
-      this.forgetClosed();
-      positions = new Map();
-      this.readers.set(client, positions);
+      positions = new ReadPositions(this.budget);
+      this.readers.set(reader, positions);
     }
     return positions;
   }
 
-  private forgetClosed(): void {
-    for (const [client, positions] of this.readers) {
-      if (!client.closed) continue;
-      this.readers.delete(client);
-      if (client.hasEndedFirst || client.lastCommand === 'quit') continue;
-      for (const [name, { id, kind }] of positions)
-        if (kind !== 'looks') raise(positionIn(this.interrupted, name).id, id);
+  private highestOf(hash: number): StreamId {
+    const group = hash & (STREAM_GROUPS - 1);
+    let highest = this.highest.get(group);
+    if (highest === undefined) {
+      highest = new StreamId();
+      this.highest.set(group, highest);
     }
+    return highest;
   }
+}
+
+function readerOf(client: ClientApi): Reader {
+  return client.id === 0 ? 'application' : client;
 }
 
 function hasDefaultClock({ server }: StreamCall): boolean {
   return server.clock instanceof JumpingClock;
 }
 
-function streamName({ args, db }: StreamCall, key: number): string {
-  return `${db.index} ${args.text(key)}`;
-}
-
-/** Adds the position if it is missing. */
-function positionIn(positions: Positions, name: string): Position {
-  let position = positions.get(name);
-  if (position === undefined) {
-    if (positions.size === MAX_STREAMS) positions.delete(positions.keys().next().value!);
-    position = { id: new StreamId(), kind: 'looks' };
-    positions.set(name, position);
-  }
-  return position;
+/** 52 bits from the database and the name. It is never 0. */
+function streamHash({ args, db }: StreamCall, key: number): number {
+  const end = args.off(key) + args.len(key);
+  const tail = Math.min(args.len(key), TAIL_BYTES);
+  const low = murmur32(args.buf, args.off(key), args.len(key), Math.imul(db.index, MURMUR_FACTOR));
+  const high = murmur32(args.buf, end - tail, tail, low);
+  return (high >>> 12) * 2 ** 32 + (low >>> 0) + 1;
 }
 
 function raise(id: StreamId, least: StreamId): void {
   if (id.compare(least) < 0) id.copyFrom(least);
 }
 
-function raiseAbove(id: StreamId, other: StreamId | undefined): void {
-  if (other !== undefined && id.compare(other) <= 0) id.copyFrom(other).increment();
+function raiseAbove(id: StreamId, other: StreamId): void {
+  if (id.compare(other) <= 0) id.copyFrom(other).increment();
 }

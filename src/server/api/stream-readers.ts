@@ -32,6 +32,8 @@ export interface StreamReadersApi {
     lastId: StreamId | undefined,
     blocks: boolean,
   ): void;
+  /** Notes that the client's connection has closed. */
+  forget(client: ClientApi): void;
   /** Raises a generated ID above the positions of all readers of the stream in argument `key`. */
   raiseAboveReaders(call: StreamCall, key: number, id: StreamId): void;
 }
