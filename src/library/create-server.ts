@@ -7,13 +7,8 @@ import { prepare } from './preparation.js';
 import type { RespdServer } from './server-types.js';
 import type { DataCopy } from './testing/data-copy.js';
 import type { FirstCommands } from './testing/first-data.js';
-import { seed } from './testing/seeding.js';
-
-/** The options that name a server's addresses and files. */
-const EXCLUSIVE =
-  /port$|^tls|^(aclfile|appendonly|bind|dbfilename|dir|files|logfile|replicaof|save|unixsocket)$/;
-/** All commands but those that could make a temporary server use files or ports. */
-export const NO_SETTINGS = /^(?!(acl|backup|bgrewriteaof|bgsave|config|save)\b)/i;
+import { type CommandFilter, seed } from './testing/seeding.js';
+import { runsOnTemporaryServer, temporaryOptions } from './testing/temporary-server.js';
 
 /**
  * Starts a Redis-compatible server in this process, and resolves when it is ready for clients.
@@ -30,11 +25,11 @@ export function createServer(options: CreateServerOptions = {}): Promise<RespdSe
   return keepAwake(() => startServer(options));
 }
 
-/** @param only selects commands of the initial data by their names */
+/** @param only selects commands of the initial data */
 export async function startServer(
   options: CreateServerOptions,
   context?: ServerContext,
-  only?: RegExp,
+  only?: CommandFilter,
 ): Promise<EmbeddedServer> {
   const { commands, start } = await prepare('createServer', options);
   const server = new EmbeddedServer(start, context);
@@ -63,17 +58,13 @@ export async function copyOfInitialData(
   options: StartOptions,
   commands: FirstCommands,
 ): Promise<DataCopy> {
-  const server = await startServer(withoutExclusive(options));
+  const server = await startServer(temporaryOptions(options));
   try {
-    await seed([server], commands, NO_SETTINGS);
+    await seed([server], commands, runsOnTemporaryServer);
     return server.snapshot();
   } finally {
     await server.destroy();
   }
-}
-
-export function withoutExclusive(options: CreateServerOptions): CreateServerOptions {
-  return Object.fromEntries(Object.entries(options).filter(([name]) => !EXCLUSIVE.test(name)));
 }
 
 function warnIfNothingIsSaved({ appendonly, dir, files, save }: CreateServerOptions): void {

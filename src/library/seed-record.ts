@@ -14,8 +14,11 @@ const RECORD = 'respd-seed.json';
 export const APPLY_SEED =
   "To replace all data with the file's, end the folder's users, and run with the same options: " +
   'respd run ... -- respd cli RESPD RESET';
-/** The commands whose effect is not saved with the data, so that each start needs them. */
-export const UNSAVED = /^(acl|config|ft\.config|script)\b/i;
+
+/** Whether a command's effect is not saved with the data, so that each start needs it. */
+export function isUnsaved(name: string): boolean {
+  return /^(acl|config|ft\.config|script)\b/i.test(name);
+}
 
 /** @returns undefined for an invalid file, which the server reports, and for a pipe, which reading would empty */
 export function seedDigest(dataFile: string | undefined): string | undefined {
@@ -26,7 +29,7 @@ function digestOf(dataFile: string): string {
   const hash = createHash('sha256');
   for (const { words } of new DataFile(dataFile)) {
     const texts = words.map((word) => Buffer.from(word as Uint8Array).toString('latin1'));
-    if (!UNSAVED.test(texts[0]!)) hash.update(JSON.stringify(texts));
+    if (!isUnsaved(texts[0]!)) hash.update(JSON.stringify(texts));
   }
   return hash.digest('hex');
 }

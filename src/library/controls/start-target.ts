@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { datasetDigest } from '../../commands/server/debug/digest-commands.js';
 import { onDemand } from '../../platform/on-demand.js';
 import { ConfigError } from '../../server/config/config-error.js';
-import { copyOfInitialData, NO_SETTINGS, startServer, withoutExclusive } from '../create-server.js';
+import { copyOfInitialData, startServer } from '../create-server.js';
 import { startCluster } from '../deployments/cluster.js';
 import { startSentinels } from '../deployments/sentinels.js';
 import type { ServerContext } from '../embedded-boot.js';
@@ -13,14 +13,15 @@ import { prepare } from '../preparation.js';
 import type { Plan } from '../remote/descriptor.js';
 import {
   APPLY_SEED,
+  isUnsaved,
   recordedSeed,
   recordSeed,
   seedDigest,
   seedNames,
-  UNSAVED,
 } from '../seed-record.js';
 import type { DataCopy } from '../testing/data-copy.js';
-import { seed } from '../testing/seeding.js';
+import { type CommandFilter, seed } from '../testing/seeding.js';
+import { runsOnTemporaryServer, temporaryOptions } from '../testing/temporary-server.js';
 import { Controller } from './controller.js';
 import { readOrigin, recordOrigin } from './rdb-origin.js';
 import { rdbPathOf, StoredData } from './stored-data.js';
@@ -58,13 +59,13 @@ async function startFixture(plan: Plan, outer: ServerContext): Promise<Controlle
   const context = { ...outer, onSaved };
   if (plan.dataFileRuns === 'always') return startAlways(options, context);
   if (plan.dataFileRuns === 'once')
-    return startSeeded(plan, context, hasStoredData(options) ? UNSAVED : undefined);
+    return startSeeded(plan, context, hasStoredData(options) ? isUnsaved : undefined);
   if (names.length === 0 || !existsSync(rdb)) return startSeeded(plan, context);
   const isSaved = names.some((name) => seeds.includes(name));
   const skipped = `${dataFile} is skipped, because`;
   const harm = isSaved ? await runTwice(options) : undefined;
   if (harm !== undefined) {
-    const controller = await startSeeded(plan, context, UNSAVED);
+    const controller = await startSeeded(plan, context, isUnsaved);
     const server = controller.servers[0]!;
     if (keysOf(server).some((key) => harm.keys.has(key)))
       return warned(controller, `${skipped} ${rdb} was saved with it. ${CHOOSE}`);
@@ -78,7 +79,7 @@ async function startFixture(plan: Plan, outer: ServerContext): Promise<Controlle
     // Before 0.8.0, a save left no record. But the file then fails just as it does when it runs twice.
     if (!(error instanceof ConfigError) || !(isSaved || plan.isShared)) throw error;
     if (harm === undefined && (await runTwice(options))?.error !== error.message) throw error;
-    const controller = await startSeeded(plan, context, UNSAVED);
+    const controller = await startSeeded(plan, context, isUnsaved);
     return warned(controller, `${skipped} it fails on top of ${rdb}: ${error.message}. ${CHOOSE}`);
   }
 }
@@ -107,9 +108,9 @@ async function runTwice(
   const digest = () => onDemand(datasetDigest)(server.core.keyspace.databases);
   try {
     const before = digest();
-    const { commands } = await prepare('createServer', withoutExclusive(options));
+    const { commands } = await prepare('createServer', temporaryOptions(options));
     for (const { words } of commands) if (/^flushall$/i.test(String(words[0]))) return undefined;
-    await seed([server], commands, NO_SETTINGS);
+    await seed([server], commands, runsOnTemporaryServer);
     return digest() === before ? undefined : { keys };
   } catch (error) {
     return { keys, error: (error as Error).message };
@@ -121,8 +122,8 @@ async function runTwice(
 /** @returns a temporary server with only the initial data, or undefined if that needs the folder's keys */
 function startSeedAlone(options: CreateServerOptions): Promise<EmbeddedServer | undefined> {
   // With a stopped clock, XADD * gives the same ID again.
-  const temporary = withoutExclusive({ ...options, clock: 'manual' });
-  return startServer(temporary, {}, NO_SETTINGS).catch(() => undefined);
+  const temporary = temporaryOptions({ ...options, clock: 'manual' });
+  return startServer(temporary, {}, runsOnTemporaryServer).catch(() => undefined);
 }
 
 function keysOf(server: EmbeddedServer): string[] {
@@ -147,7 +148,7 @@ async function startStored(
     if (plan.dataFileRuns === 'always') return startAlways(options, context);
     if (!hasAof && isOn(options.appendonly) && plan.dataFileRuns === undefined)
       stored.warnings.push(NOT_SEEDED);
-    const server = await startServer(options, context, UNSAVED);
+    const server = await startServer(options, context, isUnsaved);
     if (!hasRdb && (await lacksSeed(server, options)))
       stored.warnings.push(
         `${options.dataFile} is skipped, because ${options.dir} is not new, and has none of its keys. ${APPLY_SEED}`,
@@ -174,7 +175,11 @@ async function lacksSeed(server: EmbeddedServer, options: CreateServerOptions): 
 }
 
 /** @param only as for `startServer` */
-async function startSeeded(plan: Plan, context: ServerContext, only?: RegExp): Promise<Controller> {
+async function startSeeded(
+  plan: Plan,
+  context: ServerContext,
+  only?: CommandFilter,
+): Promise<Controller> {
   const { kind, options } = plan;
   const target = await START[kind]()(options, context, only);
   if ('failsBack' in target) target.failsBack = plan.hasCommand === true;
@@ -189,7 +194,7 @@ async function startSeeded(plan: Plan, context: ServerContext, only?: RegExp): P
 /** Builds the initial data, and records that the folder is about to get it. */
 async function recordedData(options: CreateServerOptions): Promise<DataCopy> {
   const digest = seedDigest(options.dataFile);
-  const { commands, start } = await prepare('createServer', withoutExclusive(options));
+  const { commands, start } = await prepare('createServer', temporaryOptions(options));
   const copy = await copyOfInitialData(start, commands);
   recordSeed(options.dir!, digest);
   return copy;

@@ -29,6 +29,9 @@ import type { FirstCommand } from './first-data.js';
 const BATCH_COMMANDS = 1000;
 const BATCH_BYTES = 1024 * 1024;
 
+/** Selects commands by their full names, such as `config|set`, and their words. */
+export type CommandFilter = (name: string, words: FirstCommand['words']) => boolean;
+
 interface Master {
   readonly direct: DirectCommands;
 }
@@ -47,13 +50,13 @@ interface Step {
 
 /**
  * @param commands is iterated twice
- * @param only the names of the commands to run; the others are only checked
+ * @param only selects the commands to run; the others are only checked
  * @throws ConfigError for the first command that cannot run or fails
  */
 export async function seed(
   masters: readonly Master[],
   commands: Iterable<FirstCommand>,
-  only = /^/,
+  only: CommandFilter = () => true,
 ): Promise<void> {
   const isCluster = masters[0]!.direct.server.routes !== undefined;
   for (const _ of batchesOf(masters, commands, only)) if (isCluster) await nextTurn();
@@ -75,7 +78,7 @@ export async function seed(
 function* batchesOf(
   masters: readonly Master[],
   commands: Iterable<FirstCommand>,
-  only: RegExp,
+  only: CommandFilter,
 ): Generator<Map<Server, Step[]>> {
   const servers = masters.map(({ direct }) => direct.server);
   let batch: Map<Server, Step[]> | undefined;
@@ -123,12 +126,12 @@ function stepOf(direct: DirectCommands, first: FirstCommand): Step {
 function* unitsOf(
   direct: DirectCommands,
   commands: Iterable<FirstCommand>,
-  only: RegExp,
+  only: CommandFilter,
 ): Generator<Step[]> {
   let unit: Step[] = [];
   for (const command of commands) {
     const step = stepOf(direct, command);
-    if (!only.test(step.name)) continue;
+    if (!only(step.name, command.words)) continue;
     unit.push(step);
     if (unit[0]!.name === 'multi' && !step.endsTransaction) continue;
     yield unit;
