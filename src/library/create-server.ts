@@ -7,6 +7,7 @@ import { prepare } from './preparation.js';
 import type { RespdServer } from './server-types.js';
 import type { DataCopy } from './testing/data-copy.js';
 import type { FirstCommands } from './testing/first-data.js';
+import { expectLoadedFiles, keepAsInitialData, keepsLoadedData } from './testing/loaded-data.js';
 import { type CommandFilter, seed } from './testing/seeding.js';
 import { runsOnTemporaryServer, temporaryOptions } from './testing/temporary-server.js';
 
@@ -34,19 +35,22 @@ export async function startServer(
   const { commands, start } = await prepare('createServer', options);
   const server = new EmbeddedServer(start, context);
   await server.boot();
+  const keepsLoaded = keepsLoadedData(server);
   try {
+    if (keepsLoaded) expectLoadedFiles(server, start);
     server.begin();
     await seed([server], commands, only);
+    if (keepsLoaded) keepAsInitialData(server);
   } catch (error) {
     await server.destroy();
     throw error;
   }
   // The copy is made by the first `reset`, because most servers with initial data never need it.
   let initial: DataCopy | undefined;
-  if (commands.isGiven)
+  if (commands.isGiven && !keepsLoaded)
     server.initialData = async () =>
       (initial ??= await keepAwake(() => copyOfInitialData(start, commands)));
-  warnIfNothingIsSaved(options);
+  if (!keepsLoaded) warnIfNothingIsSaved(options);
   const { warning } = server.core.loading;
   if (warning !== undefined && !context?.writesLog)
     process.emitWarning(warning, { code: 'RESPD_CHECK_DATA' });

@@ -41,6 +41,7 @@ export interface RespdServer extends AsyncDisposable {
   /**
    * Prepares for the next test: ends all faults and outages, takes back the jumps of the default clock, and
    * deletes all keys and functions. If the options have `data` or `dataFile`, it restores that data.
+   * With `test-reset-keeps-loaded-data`, it returns to the files that the server has loaded, plus that data.
    */
   reset(): Promise<void>;
   /** Serves a Duplex stream, such as one end of an in-memory pair, as a client connection. */

@@ -28,6 +28,8 @@ Both have the command RESPD, for the clock, faults and resets: send RESPD HELP.
   --dir DIRECTORY          keep the data in DIRECTORY, and share the server with all other
                            commands that name it; without it, nothing is persisted
   --private                only load DIRECTORY, as a fixture, and share nothing
+  --test-reset-keeps-loaded-data yes
+                           RESPD RESET returns to the data loaded from DIRECTORY
   --data-file FILE         run the commands in FILE first, unless DIRECTORY keeps data already;
                            RESPD RESET returns to the data of FILE
   --data-file-runs WHEN    with --dir: always, at each start and RESET; or once, only while

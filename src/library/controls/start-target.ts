@@ -20,6 +20,7 @@ import {
   seedNames,
 } from '../seed-record.js';
 import type { DataCopy } from '../testing/data-copy.js';
+import { keepAsInitialData, keepsLoadedData } from '../testing/loaded-data.js';
 import { type CommandFilter, seed } from '../testing/seeding.js';
 import { runsOnTemporaryServer, temporaryOptions } from '../testing/temporary-server.js';
 import { Controller } from './controller.js';
@@ -154,7 +155,8 @@ async function startStored(
         `${options.dataFile} is skipped, because ${options.dir} is not new, and has none of its keys. ${APPLY_SEED}`,
       );
     let initial: DataCopy | undefined;
-    server.initialData = async () => (initial ??= await recordedData(options));
+    if (!keepsLoadedData(server))
+      server.initialData = async () => (initial ??= await recordedData(options));
     return new Controller(server);
   }
   // A mistake in the data must not leave a folder that counts as seeded.
@@ -184,10 +186,8 @@ async function startSeeded(
   const target = await START[kind]()(options, context, only);
   if ('failsBack' in target) target.failsBack = plan.hasCommand === true;
   // The keys of a fixture belong to the initial data too.
-  if (!('nodes' in target) && hasData(options)) {
-    const initial = target.snapshot();
-    target.initialData = async () => initial;
-  }
+  if (!('nodes' in target) && hasData(options) && !keepsLoadedData(target))
+    keepAsInitialData(target);
   return new Controller(target);
 }
 

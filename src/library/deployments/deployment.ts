@@ -23,6 +23,7 @@ import type { AdvanceOptions } from '../server-types.js';
 import { clear, DataCopy } from '../testing/data-copy.js';
 import type { FirstCommands } from '../testing/first-data.js';
 import { heldCommandsRun } from '../testing/interception.js';
+import { KEEPS_LOADED_DATA } from '../testing/loaded-data.js';
 import { seed } from '../testing/seeding.js';
 import { StreamReaders } from '../testing/stream-readers.js';
 import { until } from '../until.js';
@@ -62,9 +63,9 @@ export abstract class Deployment implements RespdDeployment {
     if (nodes > MAX_NODES)
       throw new ConfigError('BAD_VALUE', `at most ${MAX_NODES} nodes fit into one process`);
     expect('clock', given.clock !== 'date', "'real' or 'manual'");
-    const directive = ([...FILE_DIRECTIVES, 'files', 'unixsocket', 'replicaof'] as const).find(
-      (name) => isOn(given[name]),
-    );
+    const directive = (
+      [...FILE_DIRECTIVES, 'files', 'unixsocket', 'replicaof', KEEPS_LOADED_DATA] as const
+    ).find((name) => isOn(given[name]));
     if (directive !== undefined) {
       throw new ConfigError(
         'CONFLICT',

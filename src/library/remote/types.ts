@@ -18,6 +18,7 @@ export interface TestServer
   /**
    * Prepares for the next test: ends all faults and outages, takes back the jumps of the default clock, and
    * deletes all keys and functions. If the setup has `data` or `dataFile`, it restores the initial data.
+   * With `test-reset-keeps-loaded-data`, it returns to the files that the server has loaded, plus that data.
    */
   reset(): Promise<void>;
   /** Deletes the keys of all databases, and all search indexes. */

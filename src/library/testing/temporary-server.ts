@@ -4,6 +4,7 @@
  */
 import { argumentBytes } from '../../server/network/link.js';
 import type { CreateServerOptions } from '../own-options.js';
+import { KEEPS_LOADED_DATA } from './loaded-data.js';
 import type { CommandFilter } from './seeding.js';
 
 /** The options that name a server's addresses and files. */
@@ -30,5 +31,5 @@ export const runsOnTemporaryServer: CommandFilter = (name, words) => {
 };
 
 function isShared(option: string): boolean {
-  return !EXCLUSIVE.test(option) && !CREDENTIALS.test(option);
+  return !EXCLUSIVE.test(option) && !CREDENTIALS.test(option) && option !== KEEPS_LOADED_DATA;
 }

@@ -65,6 +65,7 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'value-compression-force': 'belongs to value-compression',
   'json-auto-create-deep-paths': 'Redis 8.12 has it',
   'test-record-as-text': 'for the test helpers',
+  'test-reset-keeps-loaded-data': 'for the test helpers',
   'test-reset-keeps-functions': 'for the test helpers',
   'test-ascending-stream-ids': 'for the test helpers',
   'test-reset-rewinds-clock': 'for the test helpers',

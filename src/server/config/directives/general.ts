@@ -163,6 +163,12 @@ export const generalDirectives = {
     about: 'RESPD RESET and reset() keep function libraries, unless they restore initial data.',
     hidden: true,
   }),
+  'test-reset-keeps-loaded-data': yesNo('no', {
+    about:
+      'RESPD RESET and reset() return to the RDB file or AOF that the server first loaded, with the initial data on top.',
+    hidden: true,
+    immutable: true,
+  }),
   'test-reset-rewinds-clock': yesNo('no', {
     about: 'RESPD RESET and reset() set a manual clock back to the time at which it started.',
     hidden: true,
