@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished } from 'vitest';
 import { PORT_GUARD, PUBLISHED_BEFORE, pack, tarballIn } from '../package/packed.js';
+import { catchWarnings, expectNoWarnings } from '../package/warnings.js';
 import { spawnSync } from '../support/run-sync.js';
 
 const COMMAND_TIMEOUT_MS = 400_000;
@@ -88,27 +89,36 @@ export class Project {
     console.log(names.map((name) => `${name}@${versionOf(name)}`).join(' '));
   }
 
-  /** Runs a command that must succeed. @returns its standard output, then its standard error */
+  /** Runs a command that must succeed, without a warning of Node.js. @returns its standard output, then its standard error */
   run(...command: string[]): string {
-    const { status, stdout, stderr } = spawnSync('env', [PORT_GUARD, ...command], {
-      cwd: this.folder,
-      env: this.env,
-      encoding: 'utf8',
-      timeout: COMMAND_TIMEOUT_MS,
-      stdio: ['ignore', 'pipe', 'pipe'],
-    });
+    const { status, stdout, stderr } = spawnSync(
+      'env',
+      [PORT_GUARD, catchWarnings(this.folder), ...command],
+      {
+        cwd: this.folder,
+        env: this.env,
+        encoding: 'utf8',
+        timeout: COMMAND_TIMEOUT_MS,
+        stdio: ['ignore', 'pipe', 'pipe'],
+      },
+    );
     expect(status, `${command.join(' ')}\n${stdout}${stderr}`).toBe(0);
+    expectNoWarnings(this.folder);
     return stdout + stderr;
   }
 
   /** Starts `npm run dev`, and presses Ctrl-C after the test. @returns a reader of its output */
   startDev(...variables: string[]): () => string {
-    const child = spawn('env', [PORT_GUARD, ...variables, 'npm', 'run', 'dev'], {
-      cwd: this.folder,
-      env: this.env,
-      detached: true,
-      stdio: ['ignore', 'pipe', 'pipe'],
-    });
+    const child = spawn(
+      'env',
+      [PORT_GUARD, catchWarnings(this.folder), ...variables, 'npm', 'run', 'dev'],
+      {
+        cwd: this.folder,
+        env: this.env,
+        detached: true,
+        stdio: ['ignore', 'pipe', 'pipe'],
+      },
+    );
     let output = '';
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (data) => (output += data));
@@ -116,6 +126,7 @@ export class Project {
     onTestFinished(async () => {
       if (child.exitCode === null) process.kill(-child.pid!, 'SIGINT');
       await closed;
+      expectNoWarnings(this.folder);
     });
     return () => output;
   }

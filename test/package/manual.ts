@@ -1,14 +1,17 @@
 /**
  * Runs the examples of the README and docs, each page in its own folder. The text after `=>` must
  * be the result. A comment before an example makes it a file, says that test/docs runs it, or
- * explains why it cannot run.
+ * explains why it cannot run. A warning of Node.js is a failure.
  */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { listFolder } from '../../scripts/project-files.mjs';
 import { freePort } from '../support/ports.js';
 import { folder, PORT_GUARD, ROOT, run, write } from './project.js';
+import { catchWarnings, expectNoWarnings } from './warnings.js';
 
 const DOCS = listFolder(join(ROOT, 'docs')).filter((name) => name.endsWith('.md'));
 const PAGES = ['README.md', ...DOCS.map((name) => `docs/${name}`)];
@@ -17,6 +20,11 @@ const EXAMPLE = /(?:<!-- (.*) -->\n)?```(\w*)\n([\s\S]*?)```/g;
 const PORTS = [7001, 7002, 7003, 7004, 7005, 7006, 8080, 6380, 6381, 26379];
 /** A page names these imports in its first example only. */
 const IMPORTS = ["import { Redis } from 'ioredis';", "import { createServer } from 'respd';"];
+const INTENDED_WARNINGS: Record<string, string> = {
+  'docs/emulate.md': '[RESPD_EMULATE]',
+  'docs/hosted-services.md': '[RESPD_EMULATE]',
+  'docs/run.md': 'ExperimentalWarning: The MockTimers API',
+};
 const SHELL = `
 trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT
 redis-cli() { command redis-cli -e "$@"; }
@@ -58,7 +66,26 @@ test.each(PAGES)('the examples of %s run and give the documented results', async
       script.push(`node ${index}.js`);
     }
   }
-  run('bash', '-exc', script.join('\n'));
+  run('env', catchWarnings(join(folder, home)), 'bash', '-exc', script.join('\n'));
+  expectNoWarnings(join(folder, home), INTENDED_WARNINGS[page]);
+});
+
+test('the web UI of the tutorial opens without a warning', async () => {
+  const [command] = /^npx respd run --ui.*/m.exec(
+    readFileSync(join(ROOT, 'docs/tutorial.md'), 'utf8'),
+  )!;
+  const child = spawn('env', [catchWarnings(folder), 'sh', '-c', command], { cwd: folder });
+  onTestFinished(() => void child.stdin.end());
+  const closed = once(child, 'close');
+  let output = '';
+  child.stdout.resume();
+  child.stderr.on('data', (data) => (output += data));
+  const url = () => /web UI is at (\S+)\n/.exec(output)?.[1];
+  await expect.poll(url).toBeDefined();
+  expect(await (await fetch(url()!)).text()).toContain('<title>');
+  child.stdin.end('quit\n');
+  expect(await closed).toEqual([0, null]);
+  expectNoWarnings(folder);
 });
 
 function program(code: string): string {
