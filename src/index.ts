@@ -43,6 +43,4 @@ export type { AdvanceOptions, Fault, RespdServer, Snapshot } from './library/ser
 export { type SharedServerOptions, sharedServer } from './library/shared-server.js';
 export { ConfigError } from './server/config/config-error.js';
 export type { DirectiveOptions } from './server/config/directives/index.js';
-export { ListenError } from './server/network/listeners.js';
-export { TlsConfigError } from './server/network/tls/pem-files.js';
-export { LoadError } from './server/persistence/loading/data-loader.js';
+export { ListenError, LoadError, TlsConfigError } from './server/startup-errors.js';

@@ -6,7 +6,7 @@ import { resolve } from 'node:path';
 import { LockClaim, type Refusal, unusableLockText } from '../persistence/lock-claim.js';
 import { LockFile } from '../persistence/lock-file.js';
 import type { HolderAddress } from '../persistence/lock-holder.js';
-import { LoadError } from '../server/persistence/loading/data-loader.js';
+import { LoadError } from '../server/startup-errors.js';
 import { systemErrorText } from '../text/system-error.js';
 import type { ClusterParts } from './parts.js';
 

@@ -10,7 +10,7 @@
 import { dirname, resolve } from 'node:path';
 import type { Disk } from '../persistence/disk.js';
 import { hasFile, readSmallFile, replaceSmallFile } from '../persistence/small-file.js';
-import { LoadError } from '../server/persistence/loading/data-loader.js';
+import { LoadError } from '../server/startup-errors.js';
 import { plainFile } from '../text/plain-file.js';
 import { systemErrorText } from '../text/system-error.js';
 import { zeroedPlace } from '../text/zeroed-text.js';

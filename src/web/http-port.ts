@@ -3,7 +3,8 @@
  * code is loaded lazily, when a port is first set, so it adds no startup time if unused.
  */
 import type { Server } from '../app/server.js';
-import { ListenError, retryFreePort } from '../server/network/listeners.js';
+import { retryFreePort } from '../server/network/listeners.js';
+import { ListenError } from '../server/startup-errors.js';
 import type { WebServer } from './web-server.js';
 
 export class HttpPort {

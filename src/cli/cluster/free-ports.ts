@@ -1,7 +1,8 @@
 /** Finds ports for a new cluster, by listening on each one for a moment as its node would. */
 import { BUS_PORT_OFFSET } from '../../server/api/cluster/cluster.js';
 import { silentLog } from '../../server/log/silent-log.js';
-import { type ListenError, PortListener } from '../../server/network/listeners.js';
+import { PortListener } from '../../server/network/listeners.js';
+import type { ListenError } from '../../server/startup-errors.js';
 import { UsageError } from '../usage-error.js';
 
 const MAX_PORTS_TRIED = 1000;

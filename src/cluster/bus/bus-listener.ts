@@ -8,10 +8,11 @@ import { StreamTransport } from '../../server/clients/stream-transport.js';
 import type { Transport } from '../../server/clients/transport.js';
 import type { ServerClock } from '../../server/clock/clock.js';
 import type { Config } from '../../server/config/config.js';
-import { ListenError, PortListener, reachableAt } from '../../server/network/listeners.js';
+import { PortListener, reachableAt } from '../../server/network/listeners.js';
 import type { Network } from '../../server/network/network.js';
 import { handshakeFailure, TlsAcceptor } from '../../server/network/tls/acceptor.js';
 import { acceptorSettings } from '../../server/network/tls/settings.js';
+import { ListenError } from '../../server/startup-errors.js';
 
 const MAX_PORT = 65535;
 

@@ -24,7 +24,7 @@ export type ThreadMessage =
   | { readonly warning: ErrorFields }
   | { readonly error: ErrorFields };
 
-/** @throws errors with the names and fields of those of `createServer` */
+/** @throws the errors of `createServer` */
 export async function startThread(plan: Plan): Promise<Hosted> {
   expectPortable(plan.options);
   const { log: given, ...options } = plan.options;

@@ -13,6 +13,7 @@ import { keepAccepting, type TcpHandle, takeHandles } from '../../platform/socke
 import { setImmediate } from '../../platform/timers.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Log } from '../api/log.js';
+import { ListenError } from '../startup-errors.js';
 import { longestBacklog } from './accept-queue.js';
 import { changeGroup } from './file-group.js';
 import { assertNoConflict, type TcpAddress } from './port-conflict.js';
@@ -53,27 +54,6 @@ export interface AcceptOptions {
   onSocket(socket: Socket): void;
   /** Receives bare TCP handles instead of `onSocket`, where the runtime allows it. */
   readonly onHandle?: ((handle: TcpHandle) => void) | undefined;
-}
-
-/** Thrown when the server cannot listen on an address, for example because the port is in use. */
-export class ListenError extends Error {
-  /** The system error code, such as 'EADDRINUSE' or 'EACCES'. */
-  readonly code: string | undefined;
-  readonly host: string | undefined;
-  readonly port: number | undefined;
-
-  constructor(
-    readonly address: string,
-    readonly reason: string,
-    readonly kind: ListenerKind | 'http',
-    { cause, host, port }: { cause?: unknown; host?: string | undefined; port?: number } = {},
-  ) {
-    super(`Failed listening on ${address}: ${reason}`, { cause });
-    this.name = 'ListenError';
-    this.code = (cause as NodeJS.ErrnoException | undefined)?.code;
-    this.host = host;
-    this.port = port;
-  }
 }
 
 const FREE_PORT_ATTEMPTS = 5;

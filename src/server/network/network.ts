@@ -23,6 +23,7 @@ import { ManualClock, type ServerClock } from '../clock/clock.js';
 import type { ChangeHook, Config } from '../config/config.js';
 import type { DirectiveName } from '../config/directives/index.js';
 import type { Cron } from '../cron.js';
+import { TlsConfigError } from '../startup-errors.js';
 import type { Stats } from '../stats.js';
 import type { AcceptPolicy } from './accept-policy.js';
 import { AcceptQueueWatch } from './accept-queue.js';
@@ -39,7 +40,6 @@ import type { SocketThreads, SocketThreadsParts } from './socket-threads.js';
 import { handshakeFailure, TlsAcceptor } from './tls/acceptor.js';
 import { type CertificateExpiries, certificateExpiries } from './tls/certificate-expiry.js';
 import { CertificateFiles } from './tls/certificate-files.js';
-import { TlsConfigError } from './tls/pem-files.js';
 import { acceptorSettings, clientContext, serverOptions } from './tls/settings.js';
 
 /** The port directives for which 0 means any free port instead of disabled. */

@@ -12,7 +12,7 @@ import { addressText } from '../../text/host-port.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Config } from '../api/config.js';
 import type { Log } from '../api/log.js';
-import { LoadError } from './loading/data-loader.js';
+import { LoadError } from '../startup-errors.js';
 
 export interface DataLocksParts extends LockFileParts {
   readonly config: Config;

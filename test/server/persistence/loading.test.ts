@@ -10,7 +10,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
 import type { DirectiveOptions } from '../../../src/server/config/directives/index.js';
 import { silentLog } from '../../../src/server/log/silent-log.js';
-import { LoadError } from '../../../src/server/persistence/loading/data-loader.js';
+import { LoadError } from '../../../src/server/startup-errors.js';
 import { writeRdb } from '../../support/rdb-file.js';
 import { ToyEngine } from '../../support/toy-engine.js';
 import { until } from '../../support/wait.js';

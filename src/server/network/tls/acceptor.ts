@@ -21,8 +21,9 @@ import type { Clock, TimerHandle } from '../../api/clock.js';
 import type { Peer } from '../../clients/peers.js';
 import { StreamTransport } from '../../clients/stream-transport.js';
 import type { Transport } from '../../clients/transport.js';
+import { TlsConfigError } from '../../startup-errors.js';
 import { certificateUsers, type UserField } from './certificate-users.js';
-import { openSslError, TlsConfigError } from './pem-files.js';
+import { openSslError } from './pem-files.js';
 import { SessionCache } from './session-cache.js';
 
 /**

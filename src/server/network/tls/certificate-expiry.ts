@@ -3,7 +3,8 @@ import { X509Certificate } from 'node:crypto';
 import { resolve } from 'node:path';
 import type { TlsOptions } from 'node:tls';
 import type { DirectiveValues } from '../../config/directives/index.js';
-import { openSslError, readPem, TlsConfigError } from './pem-files.js';
+import { TlsConfigError } from '../../startup-errors.js';
+import { openSslError, readPem } from './pem-files.js';
 
 interface Expiry {
   readonly serial: string;

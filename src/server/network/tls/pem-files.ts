@@ -9,14 +9,7 @@ import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemErrorText } from '../../../text/system-error.js';
-
-/**
- * Thrown when the TLS configuration is invalid, for example because a certificate or key cannot be
- * loaded. The message gives the cause.
- */
-export class TlsConfigError extends Error {
-  override readonly name = 'TlsConfigError';
-}
+import { TlsConfigError } from '../../startup-errors.js';
 
 const NO_START_LINE = 'error:0480006C:PEM routines::no start line';
 const NO_CERTIFICATE = 'error:05800088:x509 certificate routines::no certificate or crl found';

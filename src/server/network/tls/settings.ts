@@ -28,14 +28,9 @@ import {
 } from 'node:tls';
 import { IS_NODE } from '../../../platform/runtime.js';
 import type { DirectiveValues } from '../../config/directives/index.js';
+import { TlsConfigError } from '../../startup-errors.js';
 import type { TlsSettings } from './acceptor.js';
-import {
-  openSslError,
-  readAuthorities,
-  readDhParameters,
-  readPem,
-  TlsConfigError,
-} from './pem-files.js';
+import { openSslError, readAuthorities, readDhParameters, readPem } from './pem-files.js';
 
 /** Each version's name in `tls-protocols`, and the option that switches it off. */
 const PROTOCOLS: Readonly<Record<string, number>> = {

@@ -16,6 +16,7 @@ import type { Disk } from '../../../persistence/disk.js';
 import { fileErrorText } from '../../../text/system-error.js';
 import type { JsonWritersApi, LoadingApi } from '../../api/loading.js';
 import type { LoadedHistory } from '../../api/replication/replication.js';
+import { LoadError } from '../../startup-errors.js';
 import { FirstBase } from '../aof/first-base.js';
 import { rescueWarnings } from '../aof/rescue.js';
 import { type AofLoadingParts, type AofOnDisk, AofSource } from './aof-source.js';
@@ -56,17 +57,6 @@ interface Failure {
 }
 
 const NAME_TAKEN: ReadonlySet<string> = new Set(['ENOTDIR', 'EISDIR']);
-
-/** The data cannot be loaded, so the server cannot start. */
-export class LoadError extends Error {
-  constructor(
-    reason: string,
-    /** The final message for the server log. The details have already been logged. */
-    readonly lastWords: string | undefined,
-  ) {
-    super(reason);
-  }
-}
 
 export class DataLoader implements LoadingApi {
   jsonWriters: JsonWritersApi | undefined = undefined;

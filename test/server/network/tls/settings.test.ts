@@ -9,8 +9,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Config } from '../../../../src/server/config/config.js';
 import type { DirectiveOptions } from '../../../../src/server/config/directives/index.js';
 import { nodeFiles } from '../../../../src/server/config/node-files.js';
-import { openSslWords, TlsConfigError } from '../../../../src/server/network/tls/pem-files.js';
+import { openSslWords } from '../../../../src/server/network/tls/pem-files.js';
 import { clientContext, clientOptions } from '../../../../src/server/network/tls/settings.js';
+import { TlsConfigError } from '../../../../src/server/startup-errors.js';
 import { type Certificates, makeCertificates } from '../../../support/certificates.js';
 import { setDirective } from '../../../support/set-directive.js';
 
