@@ -38,6 +38,7 @@ import type {
   Snapshot,
   Word,
 } from './server-types.js';
+import { shownAddresses, summarizeAs } from './summaries.js';
 import type { TemporaryCertificate } from './temporary-certificate.js';
 import { checkedCall } from './testing/checked-call.js';
 import { connectorTo } from './testing/connector.js';
@@ -91,6 +92,10 @@ export class EmbeddedServer implements RespdServer {
   ) {
     this.certificate = temporaryCertificateOf(options);
     this.streamReaders = context.node?.streamReaders ?? new StreamReaders();
+    summarizeAs(this, 'RespdServer', () => ({
+      ...shownAddresses(this),
+      state: this.isClosed ? 'closed' : this.state,
+    }));
   }
 
   get state(): 'running' | 'paused' | 'killed' {

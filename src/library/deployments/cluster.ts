@@ -11,6 +11,7 @@ import { FORM_DEFAULTS } from '../form-defaults.js';
 import { keepAwake } from '../keep-awake.js';
 import type { StartOptions } from '../own-options.js';
 import { prepare } from '../preparation.js';
+import { summarizeAs } from '../summaries.js';
 import { addressesOf, Deployment, expectCount, refusalOf } from './deployment.js';
 import type { Member } from './member.js';
 import type { CreateClusterOptions, RespdCluster, RespdNode, SlotMove } from './types.js';
@@ -49,6 +50,7 @@ export class LocalCluster extends Deployment implements RespdCluster {
       context,
       nodeCount,
     );
+    summarizeAs(this, 'RespdCluster', () => ({ nodes: this.nodes.map((node) => node.summary) }));
   }
 
   protected async build(): Promise<void> {

@@ -1,7 +1,9 @@
 /** One node of a cluster or Sentinel deployment: a server with a name, a role and its place in the network. */
 import type { Server } from '../../app/server.js';
 import { reachableAt } from '../../server/network/listeners.js';
+import { bracketed } from '../../text/host-port.js';
 import type { EmbeddedServer } from '../embedded-server.js';
+import { summarizeAs } from '../summaries.js';
 import type { RespdNode } from './types.js';
 
 export class Member implements RespdNode {
@@ -16,7 +18,17 @@ export class Member implements RespdNode {
     readonly name: string,
     readonly server: EmbeddedServer,
     private readonly all: readonly Member[],
-  ) {}
+  ) {
+    summarizeAs(this, 'RespdNode', () => {
+      const { host, port, role, state } = this;
+      return { name, host, port, role, state };
+    });
+  }
+
+  /** The node's line in the summary of its deployment. */
+  get summary(): string {
+    return `${this.name} at ${bracketed(this.host)}:${this.port}: ${this.role}, ${this.state}`;
+  }
 
   get core(): Server {
     return this.server.core;

@@ -4,6 +4,7 @@ import type { ServerContext } from '../embedded-boot.js';
 import { keepAwake } from '../keep-awake.js';
 import { expect, type StartOptions } from '../own-options.js';
 import { prepare } from '../preparation.js';
+import { summarizeAs } from '../summaries.js';
 import { addressesOf, Deployment, expectCount, refusalOf } from './deployment.js';
 import type { Member } from './member.js';
 import type { CreateSentinelsOptions, RespdNode, RespdSentinels } from './types.js';
@@ -81,6 +82,10 @@ export class LocalSentinels extends Deployment implements RespdSentinels {
     super(options, context, 1 + plan.replicas + plan.sentinels);
     this.name = plan.name;
     this.timeoutMs = plan.downAfterMs;
+    summarizeAs(this, 'RespdSentinels', () => ({
+      name: this.name,
+      nodes: this.nodes.map((node) => node.summary),
+    }));
   }
 
   protected async build(): Promise<void> {

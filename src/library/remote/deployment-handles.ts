@@ -1,4 +1,6 @@
 /** The handles to a cluster or Sentinel deployment in another thread or process. */
+import { bracketed } from '../../text/host-port.js';
+import { inspectAs, shownAddresses } from '../summaries.js';
 import type { RawReply } from '../testing/call-values.js';
 import type { Descriptor } from './descriptor.js';
 import { dataControls, done, keywords, nodeControls, type Send, senderTo } from './handle.js';
@@ -7,7 +9,7 @@ import type { SpawnedNode, TestCluster, TestDeployment, TestSentinels } from './
 /** @param owner identifies the deployment's jumps of `Date` */
 export function clusterHandle(descriptor: Descriptor, owner: unknown): TestCluster {
   const { deployment, nodeAt, send } = partsOf(descriptor, owner);
-  return {
+  const cluster: TestCluster = {
     ...deployment,
     masterOf: async (key) => nodeAt(await send('MASTER', [key])),
     failover: async (master) => nodeAt(await send('FAILOVER', ['NODE', portOf(master)])),
@@ -21,16 +23,24 @@ export function clusterHandle(descriptor: Descriptor, owner: unknown): TestClust
       };
     },
   };
+  return inspectAs(cluster, 'TestCluster', () => ({ nodes: cluster.nodes.map(summaryOf) }));
 }
 
 export function sentinelsHandle(descriptor: Descriptor, owner: unknown): TestSentinels {
   const { deployment, nodeAt, send } = partsOf(descriptor, owner);
-  return {
+  const sentinels: TestSentinels = {
     ...deployment,
     name: descriptor.masterName!,
     master: async () => nodeAt(await send('MASTER')),
     failover: async () => nodeAt(await send('FAILOVER')),
   };
+  const { name, nodes } = sentinels;
+  return inspectAs(sentinels, 'TestSentinels', () => ({ name, nodes: nodes.map(summaryOf) }));
+}
+
+/** A node's role and state are not known without a request. */
+function summaryOf({ host, name, port }: SpawnedNode): string {
+  return `${name} at ${bracketed(host)}:${port}`;
 }
 
 interface DeploymentParts {
@@ -51,6 +61,8 @@ function partsOf(descriptor: Descriptor, owner: unknown): DeploymentParts {
       },
     }),
   );
+  for (const node of nodes)
+    inspectAs(node, 'SpawnedNode', () => ({ name: node.name, ...shownAddresses(node) }));
   const ports = (some: readonly SpawnedNode[]) => some.map(portOf);
   const deployment: TestDeployment = {
     ...dataControls(send, () => descriptor, owner),

@@ -5,6 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Argument } from '../../server/network/link.js';
 import type { CallOptions, CallReply, ExactReply } from '../server-types.js';
+import { inspectAs, shownAddresses } from '../summaries.js';
 import { converted, type RawReply, readCallOptions, wordBytes } from '../testing/call-values.js';
 import {
   type AnyFaultOptions,
@@ -43,7 +44,7 @@ export function senderTo(describe: () => Descriptor): Send {
 /** @param owner identifies the server's jumps of `Date` */
 export function serverHandle(describe: () => Descriptor, owner: unknown): TestServer {
   const send = senderTo(describe);
-  return {
+  const handle: TestServer = {
     get url() {
       return describe().url;
     },
@@ -62,6 +63,13 @@ export function serverHandle(describe: () => Descriptor, owner: unknown): TestSe
     ...dataControls(send, describe, owner),
     ...nodeControls(send, []),
   };
+  return inspectAs(handle, 'TestServer', () => {
+    try {
+      return shownAddresses(describe());
+    } catch {
+      return { state: 'no setup has run' };
+    }
+  });
 }
 
 export function dataControls(send: Send, describe: () => Descriptor, owner: unknown): DataControls {
@@ -103,7 +111,10 @@ export function nodeControls(send: Send, node: readonly Argument[]): NodeControl
     const { ms, ...named } = options;
     const id = await send(kind, [...node, ...(ms === undefined ? [] : [ms]), ...keywords(named)]);
     const end = () => done(send('END', [String(id)]));
-    return { end, [Symbol.asyncDispose]: end };
+    return inspectAs({ end, [Symbol.asyncDispose]: end }, 'TestFault', () => ({
+      kind,
+      ...options,
+    }));
   }
   return {
     keys: async (pattern = '*', db = 0) =>

@@ -1,6 +1,7 @@
 /** `spawnServer`, `spawnCluster` and `spawnSentinels`: hosts in threads of their own, and the handles to them. */
 import type { CreateClusterOptions, CreateSentinelsOptions } from '../deployments/types.js';
 import type { CreateServerOptions } from '../own-options.js';
+import { inspectAs, shownAddresses } from '../summaries.js';
 import { takeDateBack } from '../testing/moved-date.js';
 import { clusterHandle, sentinelsHandle } from './deployment-handles.js';
 import type { Hosted } from './descriptor.js';
@@ -17,7 +18,8 @@ export async function spawnServer(options: CreateServerOptions = {}): Promise<Sp
 }
 
 export function closableHandle(hosted: Hosted): SpawnedServer {
-  return { ...serverHandle(() => hosted.descriptor, hosted), ...closingOf(hosted) };
+  const handle = { ...serverHandle(() => hosted.descriptor, hosted), ...closingOf(hosted) };
+  return inspectAs(handle, 'SpawnedServer', () => shownAddresses(hosted.descriptor));
 }
 
 function closingOf(hosted: Hosted): Pick<SpawnedServer, 'close' | typeof Symbol.asyncDispose> {
@@ -31,7 +33,7 @@ function closingOf(hosted: Hosted): Pick<SpawnedServer, 'close' | typeof Symbol.
 /** Like `createCluster`, in a thread of its own. */
 export async function spawnCluster(options: CreateClusterOptions = {}): Promise<SpawnedCluster> {
   const hosted = await startThread({ kind: 'cluster', options });
-  return { ...clusterHandle(hosted.descriptor, hosted), ...closingOf(hosted) };
+  return Object.assign(clusterHandle(hosted.descriptor, hosted), closingOf(hosted));
 }
 
 /** Like `createSentinels`, in a thread of its own. */
@@ -39,5 +41,5 @@ export async function spawnSentinels(
   options: CreateSentinelsOptions = {},
 ): Promise<SpawnedSentinels> {
   const hosted = await startThread({ kind: 'sentinels', options });
-  return { ...sentinelsHandle(hosted.descriptor, hosted), ...closingOf(hosted) };
+  return Object.assign(sentinelsHandle(hosted.descriptor, hosted), closingOf(hosted));
 }

@@ -12,6 +12,7 @@ import { RDB_VERSION_MAX } from '../../persistence/rdb/format.js';
 import { hasFieldTtls } from '../../persistence/rdb/needed-version.js';
 import { PayloadWriter } from '../../persistence/rdb/payload.js';
 import { Args } from '../../resp/args.js';
+import { inspectAs } from '../summaries.js';
 import type { DirectCommands } from './direct-commands.js';
 import { WordLists } from './word-lists.js';
 
@@ -44,6 +45,7 @@ export class DataCopy {
     this.functions = server.scripting.functions.dump();
     this.moduleRequests = server.modules.requests();
     for (const db of [server, ...shards].flatMap(usedDatabases)) this.copy(db);
+    inspectAs(this, 'Snapshot', () => ({ takenMs: this.takenMs }));
   }
 
   private copy(db: Database): void {

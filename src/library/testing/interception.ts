@@ -14,6 +14,7 @@ import type { Client } from '../../server/clients/client.js';
 import type { Interceptor } from '../../server/execution/command-processor.js';
 import { ServerGate, type Verdict } from '../../server/execution/gate.js';
 import type { Fault } from '../server-types.js';
+import { inspectAs } from '../summaries.js';
 import { nextTurn } from '../until.js';
 import { FaultRule } from './fault-rule.js';
 import { type Cause, HeldReplies } from './held-replies.js';
@@ -58,7 +59,7 @@ export class Interception implements Interceptor {
     };
     const fault: Fault = { end, [Symbol.dispose]: end };
     this.faults.add(fault);
-    return fault;
+    return inspectAs(fault, 'Fault', () => ({ kind, ...options }));
   }
 
   endFaults(): void {
