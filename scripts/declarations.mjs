@@ -1,13 +1,15 @@
 /**
- * Build step: bundles the types of the public API into dist/index.d.ts and dist/index.d.cts. tsc's own
- * declarations are hundreds of files, and would expose internal types. The other entry points get tsc's
- * declarations, which may import only types that index.ts exports.
+ * Build step: bundles the types of the public API into dist/index.d.ts and dist/index.d.cts, as one file for a
+ * reader. tsc's own declarations are hundreds of files, and would expose internal types. The other entry points
+ * get tsc's declarations, which may import only types that index.ts exports.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { generateDtsBundle } from 'dts-bundle-generator';
 import ts from 'typescript';
+import { arranged } from './declaration-order.mjs';
+import { directiveOptionsText } from './directive-types.mjs';
 
 const path = (/** @type {string} */ name) => fileURLToPath(new URL(`../${name}`, import.meta.url));
 
@@ -15,6 +17,8 @@ const path = (/** @type {string} */ name) => fileURLToPath(new URL(`../${name}`,
 const RUNNERS = Object.values(JSON.parse(readFileSync(path('package.json'), 'utf8')).exports)
   .map((file) => typeof file === 'string' && /^\.\/dist\/(.*)\.(c?)js$/.exec(file)?.slice(1))
   .filter(Boolean);
+
+const COMPUTED_DIRECTIVES = /(?<=^export type DirectiveOptions = )\{.*?^\}/ms;
 
 /** Writes the declarations of these files to build/types, and of all that those import, without a type check. */
 function emitDeclarations(/** @type {string[]} */ roots) {
@@ -37,8 +41,10 @@ function emitDeclarations(/** @type {string[]} */ roots) {
   const program = ts.createProgram([...roots, ...ambient], config.options, host);
   const needed = new Set(roots);
   for (const source of needed) {
-    const { diagnostics } = program.emit(program.getSourceFile(source), (target, text) => {
-      ts.sys.writeFile(target, text);
+    const file = program.getSourceFile(source);
+    const directives = () => directiveOptionsText(program.getTypeChecker(), file);
+    const { diagnostics } = program.emit(file, (target, text) => {
+      ts.sys.writeFile(target, text.replace(COMPUTED_DIRECTIVES, directives));
       for (const { fileName } of ts.preProcessFile(text).importedFiles) {
         if (fileName.startsWith('.'))
           needed.add(resolve(dirname(source), fileName.replace(/js$/, 'ts')));
@@ -56,13 +62,14 @@ const [types] = generateDtsBundle(
   [
     {
       filePath: path('build/types/index.d.ts'),
-      output: { noBanner: true, exportReferencedTypes: false },
+      output: { noBanner: true },
     },
   ],
   { preferredConfigPath: path('scripts/tsconfig.declarations.json') },
 );
+const index = readFileSync(path('src/index.ts'), 'utf8');
 // `await using` needs this lib, which the user's tsconfig may not include.
-const text = `/// <reference lib="esnext.disposable" />\n${types}`;
+const text = `/// <reference lib="esnext.disposable" />\n${arranged(types, index)}`;
 for (const name of ['index.d.ts', 'index.d.cts']) writeFileSync(path(`dist/${name}`), text);
 
 /** Makes vitest check the options in `provide: { respd }`. src cannot declare this without importing vitest. */

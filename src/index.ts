@@ -8,10 +8,28 @@
  *     await server.close();
  *
  * Each server has its own data, clock and log, so one process can run many. docs/api.md is the reference for
- * everything exported here; test/docs/api.test.ts checks that it is complete.
+ * everything exported here.
  */
 
+// ---- A server in this thread
+
 export { createServer } from './library/create-server.js';
+export type { CreateServerOptions, DataValue } from './library/own-options.js';
+export type {
+  AdvanceOptions,
+  CallOptions,
+  CallReply,
+  ClientCounts,
+  ExactReply,
+  Fault,
+  FaultOptions,
+  RespdServer,
+  Snapshot,
+} from './library/server-types.js';
+export { type SharedServerOptions, sharedServer } from './library/shared-server.js';
+
+// ---- Clusters and Sentinel deployments in this thread
+
 export { createCluster } from './library/deployments/cluster.js';
 export { createSentinels } from './library/deployments/sentinels.js';
 export type {
@@ -22,7 +40,9 @@ export type {
   RespdSentinels,
   SlotMove,
 } from './library/deployments/types.js';
-export type { CreateServerOptions } from './library/own-options.js';
+
+// ---- Servers in other threads and processes
+
 export { joinServer } from './library/remote/join-server.js';
 export { setupTestServer } from './library/remote/setup-test-server.js';
 export { spawnCluster, spawnSentinels, spawnServer } from './library/remote/spawn.js';
@@ -39,8 +59,12 @@ export type {
   TestSentinels,
   TestServer,
 } from './library/remote/types.js';
-export type { AdvanceOptions, Fault, RespdServer, Snapshot } from './library/server-types.js';
-export { type SharedServerOptions, sharedServer } from './library/shared-server.js';
-export { ConfigError } from './server/config/config-error.js';
-export type { DirectiveOptions } from './server/config/directives/index.js';
+
+// ---- Errors
+
+export { ConfigError, type ConfigErrorCode } from './server/config/config-error.js';
 export { ListenError, LoadError, TlsConfigError } from './server/startup-errors.js';
+
+// ---- The directives of redis.conf
+
+export type { DirectiveOptions } from './server/config/directives/index.js';

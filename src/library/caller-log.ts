@@ -10,6 +10,7 @@ import { silentLog } from '../server/log/silent-log.js';
 /** A logger with any of Redis's levels (`debug`, `verbose`, `notice`, `warning`), or one like `console`. */
 export type CallerLog = { [Name in keyof Log]?: Log[Name] | undefined } | ConsoleLike;
 
+/** A logger with the method names of `console`. */
 export interface ConsoleLike {
   debug(message: string): void;
   info(message: string): void;

@@ -13,6 +13,8 @@ import type { Word } from './server-types.js';
  * `http-port` to `'any'` for a free port. An option that is `undefined` counts as not given.
  */
 export interface CreateServerOptions extends DirectiveOptions {
+  /** The TCP port. `'any'` or 0 picks a free one. Default: `'any'`, or no port with `unixsocket` or `tls-port`. */
+  port?: DirectiveOptions['port'];
   /**
    * Starts the server as a replica of a respd or Redis server: `{ host: '127.0.0.1', port: 6379 }`.
    * `createServer` does not wait for the sync; ROLE reports `connected` when it is complete. `masterauth`,
@@ -74,6 +76,7 @@ export interface CreateServerOptions extends DirectiveOptions {
 /** One line or several. A line can also be an array of its words. */
 type Lines = string | readonly (string | readonly string[])[];
 
+/** The value of a key in the option `data`. */
 export type DataValue =
   | Word
   | readonly Word[]

@@ -126,10 +126,12 @@ export interface AdvanceOptions {
 
 /** An argument of a command. Strings are sent as UTF-8. */
 export type Word = string | number | bigint | Uint8Array;
+/** The reply of `call`, in RESP2 shape. */
 export type CallReply = string | number | null | CallReply[];
 /** The reply of `callWith`. Each Uint8Array is a Buffer. */
 export type ExactReply = string | number | bigint | Uint8Array | null | ExactReply[];
 
+/** Options of `callWith`. */
 export interface CallOptions {
   /** Returns every string as a Buffer. */
   buffers?: boolean | undefined;
@@ -145,6 +147,7 @@ export interface Snapshot {
   readonly takenMs: number;
 }
 
+/** The commands that `fail`, `hang` or `delay` applies to. */
 export interface FaultOptions {
   /**
    * A command (`'get'`), a subcommand (`'config set'`), or `'*'` for all. Default: all except handshake
@@ -166,6 +169,7 @@ export interface Fault extends Disposable {
   end(): void;
 }
 
+/** The numbers of clients that `waitFor` waits for. */
 export interface ClientCounts {
   /** Connected clients, not counting masters and replicas. */
   connected?: number | undefined;

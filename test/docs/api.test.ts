@@ -12,6 +12,8 @@ const PAGE = readFileSync(new URL('../../docs/api.md', import.meta.url), 'utf8')
 const SECTIONS = new Map(PAGE.split(/^## /m).map((text) => [text.split('\n', 1)[0]!, text]));
 /** Documents the members that RespdCluster and RespdSentinels inherit. */
 const COMMON_SECTION = 'Common members of clusters and Sentinel deployments';
+/** The options of a server's methods are described with those methods. */
+const METHOD_OPTIONS = ['CallOptions', 'ClientCounts', 'FaultOptions'];
 
 const EXPORTS = statementsOf(INDEX)
   .filter(ts.isExportDeclaration)
@@ -31,7 +33,8 @@ test.each(EXPORTS)('api.md describes $name and its members', ({ name, statements
   expect([...SECTIONS.keys()]).toContain(name);
   const declaration = declarationOf(name, statements);
   expect(declaration, `${name} is declared in the file that index.ts names`).toBeDefined();
-  expect(undocumented(declaration!, name)).toEqual([]);
+  const described = METHOD_OPTIONS.includes(name) ? 'RespdServer' : name;
+  expect(undocumented(declaration!, described)).toEqual([]);
 
   // A base type from another file is an export with a section of its own, or belongs to JavaScript.
   const bases = (declaration as ts.InterfaceDeclaration).heritageClauses?.[0]?.types ?? [];
@@ -40,11 +43,6 @@ test.each(EXPORTS)('api.md describes $name and its members', ({ name, statements
     const section = SECTIONS.has(base.getText()) ? base.getText() : COMMON_SECTION;
     if (inherited !== undefined) expect(undocumented(inherited, section)).toEqual([]);
   }
-});
-
-test.each(['FaultOptions', 'ClientCounts'])('api.md describes the options in %s', (name) => {
-  const { statements } = EXPORTS.find((one) => one.name === 'RespdServer')!;
-  expect(undocumented(declarationOf(name, statements)!, 'RespdServer')).toEqual([]);
 });
 
 function statementsOf(file: URL): readonly ts.Statement[] {

@@ -1,7 +1,6 @@
 /** `joinServer`: the library's way to the shared server of a directory. */
 import { setVariables, variablesOf } from '../environment.js';
 import { type CreateServerOptions, expect } from '../own-options.js';
-import type { Plan } from './descriptor.js';
 import { joinDirectory } from './directory.js';
 import { closableHandle } from './spawn.js';
 import type { SpawnedServer } from './types.js';
@@ -12,7 +11,7 @@ import type { SpawnedServer } from './types.js';
  * joined it has called `close` or ended.
  */
 export async function joinServer(
-  options: CreateServerOptions & { dir: string; dataFileRuns?: Plan['dataFileRuns'] },
+  options: CreateServerOptions & { dir: string; dataFileRuns?: 'always' | 'once' | undefined },
 ): Promise<SpawnedServer> {
   const { dataFileRuns, ...rest } = options ?? {};
   expect(

@@ -3,6 +3,7 @@
  * the options of createServer.
  */
 
+/** The `code` of a ConfigError. */
 export type ConfigErrorCode =
   /** The directive does not exist, or does not take this number of arguments. */
   | 'UNKNOWN_DIRECTIVE'
@@ -17,6 +18,7 @@ export type ConfigErrorCode =
   /** Two directives conflict, or `logfile` cannot be opened. */
   | 'CONFLICT';
 
+/** Where a ConfigError was found. */
 export interface ConfigErrorPlace {
   /** The config file. '-' is standard input, and undefined is the command line or the options of createServer. */
   readonly file?: string;

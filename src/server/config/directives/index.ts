@@ -83,7 +83,8 @@ export type DirectiveName = keyof Directives;
 export type DirectiveValues = { [Name in DirectiveName]: ValueOf<Directives[Name]> };
 /**
  * The redis.conf directives as options of createServer, by primary name. A value is a string as in
- * redis.conf, or the matching JavaScript value: `maxmemory: '100mb'`, `appendonly: true`.
+ * redis.conf, or the matching JavaScript value: `maxmemory: '100mb'`, `appendonly: true`. The option `log`
+ * takes the place of `logfile` and `log-format`.
  */
 export type DirectiveOptions = {
   [Name in DirectiveName]?: NaturalOf<Directives[Name]> | undefined;
