@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { RolldownMagicString } from 'rolldown';
+import { minifySync } from 'rolldown/utils';
 import { embeddedFile, embeddedFolder } from '../build/platform/embedded.js';
 import { chunksOf, replaceInChunk } from './source-maps.mjs';
 import { ID } from './upgrade-plugins.mjs';
@@ -24,7 +25,13 @@ const LOADER = `chunk-loader-${ID}.cjs`;
 const sources = new Map();
 
 const asName = (path) => path.replace(/\W+/g, '-').replace(/^-/, '');
-const literalOf = (reader, path) => JSON.stringify({ embeddedFile, embeddedFolder }[reader](path));
+
+/** A package's script loses its comments and white space. Its license is in LICENSES.txt. */
+function literalOf(reader, path) {
+  const value = { embeddedFile, embeddedFolder }[reader](path);
+  if (!/^node_modules\/.*\.js$/.test(path)) return JSON.stringify(value);
+  return JSON.stringify(minifySync(path, value, { compress: false, mangle: false }).code);
+}
 
 /**
  * Moves the module that exports `name` to its own chunk, and turns `onDemand(name)` into a `require`.
