@@ -23,7 +23,6 @@ const IMPORTS = ["import { Redis } from 'ioredis';", "import { createServer } fr
 const INTENDED_WARNINGS: Record<string, string> = {
   'docs/emulate.md': '[RESPD_EMULATE]',
   'docs/hosted-services.md': '[RESPD_EMULATE]',
-  'docs/run.md': 'ExperimentalWarning: The MockTimers API',
 };
 const SHELL = `
 trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT
