@@ -12,6 +12,7 @@ import type { Socket } from 'node:net';
 import { observeConnections, type Target } from '../../platform/connect-hooks.js';
 import { orNone } from '../../platform/or-none.js';
 import { watchSockets } from '../../platform/sockets.js';
+import { ThreadState } from '../../platform/thread-state.js';
 import { isLocalHost, setVariables } from '../environment.js';
 import { clientPorts, type Descriptor, descriptorOfSetup, testVariables } from './descriptor.js';
 import { causeOfForeign } from './foreign-address.js';
@@ -26,8 +27,7 @@ const EARLIER_FILE =
   "`isolate: false`, modules and their clients outlive a file. Replace 'respd/isolate' by 'respd/vitest/worker', and call server.reset() before each test.";
 const REPLY_TYPES = '+-:$*%_';
 
-/** Runners evaluate a setup file, and what it imports, again for each test file. */
-const WATCH = Symbol.for('respd.connectionWatch');
+const watch = new ThreadState<ConnectionWatch>('connectionWatch');
 
 /** Does nothing unless a setup has run. */
 export function watchConnections(): void {
@@ -45,9 +45,7 @@ export function useServer(descriptor: Descriptor, isOver?: () => boolean): void 
 }
 
 function watchOf(run: Descriptor): ConnectionWatch {
-  const shared = globalThis as { [WATCH]?: ConnectionWatch };
-  shared[WATCH] ??= new ConnectionWatch(run);
-  return shared[WATCH];
+  return watch.findOrCreate(() => new ConnectionWatch(run));
 }
 
 class ConnectionWatch {

@@ -4,6 +4,7 @@
  * `Date` is replaced only while a jump is in effect, and each server takes back its own jumps. A runner's fake `Date`
  * is refused, because its `setSystemTime` would count a jump twice, and its removal would drop it.
  */
+import { ThreadState } from '../../platform/thread-state.js';
 import { REAL_NOW } from '../../platform/timers.js';
 import type { AdvanceOptions } from '../server-types.js';
 import { expectNames } from './helper-arguments.js';
@@ -22,9 +23,7 @@ interface Jump {
   readonly ms: number;
 }
 
-/** `respd` and `respd/test` each have a copy of this module, and a runner may load either again. */
-const MOVED_DATE = Symbol.for('respd.movedDate');
-const shared = globalThis as { [MOVED_DATE]?: MovedDate };
+const state = new ThreadState<MovedDate>('movedDate');
 
 /** Reads the options of `advance`. @param clock the server's option @throws TypeError */
 export function movesDate(options: AdvanceOptions | undefined, clock: string | undefined): boolean {
@@ -40,21 +39,20 @@ export function movesDate(options: AdvanceOptions | undefined, clock: string | u
 /** @returns a function that takes back this jump @throws Error if `Date` is a fake */
 export function moveDate(owner: unknown, ms: number): () => void {
   if (!isReal(Date.now)) throw new Error(IS_FAKED);
-  shared[MOVED_DATE] ??= new MovedDate();
-  const moved = shared[MOVED_DATE];
+  const moved = state.findOrCreate(() => new MovedDate());
   const jump = { owner, ms };
   moved.add(jump);
   return () => moved.remove((each) => each === jump);
 }
 
 export function takeDateBack(owner: unknown): void {
-  shared[MOVED_DATE]?.remove((jump) => jump.owner === owner);
+  state.find()?.remove((jump) => jump.owner === owner);
 }
 
 function isReal(now: unknown): boolean {
   if (typeof now !== 'function') return false;
   const source = Function.prototype.toString.call(now);
-  return now === shared[MOVED_DATE]?.now || /^function now\(\) \{\s*\[native code\]/.test(source);
+  return now === state.find()?.now || /^function now\(\) \{\s*\[native code\]/.test(source);
 }
 
 class MovedDate {
