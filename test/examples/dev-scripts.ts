@@ -55,3 +55,8 @@ export const searchesSeed: DevCheck = async (project) => {
   const webUi = /web UI is at (\S+)/.exec(output())![1];
   expect(await (await fetch(webUi)).text()).toContain('<title>');
 };
+
+export const servesRate: DevCheck = async (project) => {
+  const { url } = await serve(project);
+  expect(await (await fetch(`${url}/rates/usd`)).json()).toEqual({ rate: 1.1 });
+};

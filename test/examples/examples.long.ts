@@ -18,6 +18,8 @@ interface Example {
   readonly shuffle: shuffles.Shuffle;
   readonly checkDev?: dev.DevCheck;
   readonly isPython?: boolean;
+  /** The packages that stay at the example's versions. */
+  readonly keeps?: string[];
 }
 
 const EXAMPLES: Example[] = [
@@ -25,12 +27,14 @@ const EXAMPLES: Example[] = [
   { name: 'express-sessions', shuffle: shuffles.vitest, checkDev: dev.keepsCart },
   { name: 'flask-links', shuffle: shuffles.pytest, checkDev: dev.shortensLink, isPython: true },
   { name: 'json-search', shuffle: shuffles.nodeTest, checkDev: dev.searchesSeed },
+  // ts-jest does not support TypeScript 7.
+  { name: 'nestjs-cache', shuffle: shuffles.jest, checkDev: dev.servesRate, keeps: ['typescript'] },
   { name: 'sentinel-failover', shuffle: shuffles.nodeTest },
 ];
 const FIRST_SEED = Number(process.env.TEST_SEED ?? 1);
 const SEEDS = [FIRST_SEED, FIRST_SEED + 1];
 /** What running an example in the clone leaves behind. */
-const LEFTOVERS = ['node_modules', 'package-lock.json', '.respd', '.venv'];
+const LEFTOVERS = ['node_modules', 'package-lock.json', '.respd', '.venv', 'dist'];
 const LINUX = { isMet: process.platform === 'linux', needs: 'Linux, for its builds of Node.js' };
 const PYTHON_NEEDS = {
   pinned: ['flask', 'pytest', 'redis'].map(debianPython),
@@ -42,14 +46,17 @@ function copyExample(name: string, { folder }: Project): void {
   cpSync(join(ROOT, 'examples', name), folder, { recursive: true, filter });
 }
 
-function testExample(versions: Versions, { name, shuffle, checkDev, isPython }: Example): void {
+function testExample(
+  versions: Versions,
+  { name, shuffle, checkDev, isPython, keeps }: Example,
+): void {
   let project: Project;
 
   beforeAll(() => {
     if (isPython) installPython(versions);
     project = new Project(versions, name);
     copyExample(name, project);
-    project.install();
+    project.install(keeps);
   });
 
   test('passes its tests', () => void project.run('npm', 'test'));

@@ -74,12 +74,12 @@ export class Project {
   }
 
   /** Installs the tarball as examples/README.md says, and the other dependencies in these versions. */
-  install(): void {
+  install(keeps: string[] = []): void {
     rmSync(join(this.folder, '.npmrc'), { force: true });
     if (this.versions === 'newest') {
       const manifest = JSON.parse(this.read('package.json'));
       for (const ranges of [manifest.dependencies, manifest.devDependencies])
-        for (const name in ranges) if (name !== 'respd') ranges[name] = 'latest';
+        for (const name in ranges) if (!['respd', ...keeps].includes(name)) ranges[name] = 'latest';
       this.write('package.json', JSON.stringify(manifest));
     }
     this.run('npm', 'install', '--save-dev', tarballIn(scratch));
