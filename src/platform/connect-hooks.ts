@@ -18,35 +18,44 @@ interface Hooks {
   /** @returns the arguments to connect with */
   redirect?: (args: unknown[]) => unknown[];
   observe(observer: Observer): void;
+  /** Wraps `connect`, unless it is the wrapper already. A test may have restored the original. */
+  install(): void;
 }
 
 /**
- * Jest runs this module in a new sandbox for each test file, while the prototype stays. So the wrapper is made once,
- * outside the sandbox, and holds the observer weakly. It would otherwise keep the sandbox in memory.
+ * Jest runs this module in a new sandbox for each test file, while the prototype stays. So the hooks are made once,
+ * outside the sandbox, and hold the observer weakly. They would otherwise keep the sandbox in memory.
  */
-const WRAP = `(prototype) => {
-  const { connect } = prototype;
-  let observer;
-  const hooks = { observe: (callback) => { observer = new WeakRef(callback); } };
-  prototype.connect = function (...given) {
-    const args = hooks.redirect?.(given) ?? given;
-    observer?.deref()?.(this, args);
-    return connect.apply(this, args);
+const MAKE_HOOKS = `(prototype) => {
+  let observer, wrapper;
+  const hooks = {
+    observe(callback) { observer = new WeakRef(callback); },
+    install() {
+      const { connect } = prototype;
+      if (connect === wrapper) return;
+      wrapper = prototype.connect = function (...given) {
+        const args = hooks.redirect?.(given) ?? given;
+        observer?.deref()?.(this, args);
+        return connect.apply(this, args);
+      };
+    },
   };
   return hooks;
 }`;
 const HOOKS = Symbol.for('respd.connectHooks');
 
-function hooks(): Hooks {
+function installedHooks(): Hooks {
   const prototype = Socket.prototype as { [HOOKS]?: Hooks };
   if (prototype[HOOKS] === undefined)
-    Object.defineProperty(prototype, HOOKS, { value: runInThisContext(WRAP)(prototype) });
-  return prototype[HOOKS]!;
+    Object.defineProperty(prototype, HOOKS, { value: runInThisContext(MAKE_HOOKS)(prototype) });
+  const hooks = prototype[HOOKS]!;
+  hooks.install();
+  return hooks;
 }
 
 /** Replaces any earlier redirect. @param redirect returns other options to connect with, if any */
 export function redirectConnections(redirect: (target: Target) => Target | undefined): void {
-  hooks().redirect = (args) => {
+  installedHooks().redirect = (args) => {
     const other = redirect(targetOf(args));
     return other === undefined
       ? args
@@ -60,7 +69,7 @@ export function redirectConnections(redirect: (target: Target) => Target | undef
  */
 export function observeConnections(observe: (socket: Socket, target: Target) => void): object {
   const observer: Observer = (socket, args) => observe(socket, targetOf(args));
-  hooks().observe(observer);
+  installedHooks().observe(observer);
   return observer;
 }
 

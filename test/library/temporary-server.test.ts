@@ -1,7 +1,7 @@
 /** Initial data that the real server accepts also works on the temporary server that builds its copy for a reset. */
-import { existsSync, writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { startControlled } from '../../src/library/controls/controlled-server.js';
 import { startServer } from '../../src/library/create-server.js';
 import { temporaryOptions } from '../../src/library/testing/temporary-server.js';
@@ -40,13 +40,15 @@ function file(dir: string, text: string, name = 'users.acl'): string {
 
 describe.each(Object.keys(FORMS))('with %s', (form) => {
   test.each(CASES)('reset() returns to %j', async (lines, optionsIn) => {
-    const dir = opened.folder();
+    const [dir, cwd, previous] = [opened.folder(), opened.folder(), process.cwd()];
+    process.chdir(cwd);
+    onTestFinished(() => process.chdir(previous));
     const dataFile = file(dir, lines.replaceAll('; ', '\n'), 'data.redis');
     const server = await FORMS[form]({ dir, appendonly: true, dataFile, ...optionsIn(dir) });
     server.call('MSET', 'a', 2, 'b', 2);
     await server.reset();
     expect([server.keys(), server.call('GET', 'a')]).toEqual([['a'], '1']);
-    expect(existsSync('dump.rdb'), 'a file in the working directory').toBe(false);
+    expect(readdirSync(cwd), 'files in the working directory').toEqual([]);
   });
 });
 
