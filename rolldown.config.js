@@ -239,6 +239,23 @@ const worker = (name, source) => ({
 /** vitest transforms its setup files, and prints a warning for a source map whose sources are not installed. */
 const unmapped = (config) => ({ ...config, output: { ...config.output, sourcemap: false } });
 
+/**
+ * The setup file that a project has not listed, and which must not fail its tests. It is one file in a `try`, because
+ * Jest's `moduleNameMapper` can break even the import of a built-in module.
+ */
+const firstSetup = {
+  input: 'build/runners/first-setup.js',
+  platform: 'node',
+  output: {
+    file: 'dist/first-setup.cjs',
+    format: 'cjs',
+    strict: true,
+    comments: false,
+    intro: 'try {',
+    outro: '} catch {}',
+  },
+};
+
 export default defineConfig([
   worker('snapshot', 'persistence/snapshot/worker-main.js'),
   worker('io', 'server/io-threads/worker-main.js'),
@@ -268,8 +285,7 @@ export default defineConfig([
       [fromServer('../controls/controlled-server.js', 'start-host')],
     ),
   ),
-  // One file, because a project's `automock` or `moduleNameMapper` would apply to its chunks.
-  unmapped(apart('first-setup', { 'first-setup': 'build/runners/first-setup.js' })),
+  firstSetup,
   entry('check-aof', 'tools/check-aof.js', () => 'check-aof-program.cjs'),
   entry('check-rdb', 'tools/check-rdb.js', () => 'check-rdb-program.cjs'),
   entry('respd-sentinel', 'tools/sentinel.js', () => undefined),

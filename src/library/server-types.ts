@@ -34,10 +34,11 @@ export interface RespdServer extends AsyncDisposable {
   /**
    * Moves the server's clock forward, and runs the timeouts and background tasks that fall in that period.
    * When it returns, expired keys are gone and their events sent.
-   * With `{ moveDate: true }`, `Date` moves too.
    * @throws RangeError unless `ms` is a non-negative number
    */
-  advance(ms: number, options?: AdvanceOptions): void;
+  advance(ms: number): void;
+  /** Moves the server's clock forward, and with `{ moveDate: true }` also `Date` in this thread. */
+  advance(ms: number, options: AdvanceOptions | undefined): void;
   /**
    * Prepares for the next test: ends all faults and outages, takes back the jumps of the default clock, and
    * deletes all keys and functions. If the options have `data` or `dataFile`, it restores that data.

@@ -12,7 +12,7 @@ export interface Target {
   readonly path?: unknown;
 }
 
-type Observer = (socket: Socket, args: unknown[]) => void;
+type Observer = (socket: Socket, args: unknown[]) => boolean;
 
 interface Hooks {
   /** @returns the arguments to connect with */
@@ -24,18 +24,18 @@ interface Hooks {
 
 /**
  * Jest runs this module in a new sandbox for each test file, while the prototype stays. So the hooks are made once,
- * outside the sandbox, and hold the observer weakly. They would otherwise keep the sandbox in memory.
+ * outside the sandbox, and hold the observers weakly. They would otherwise keep the sandbox in memory.
  */
 const MAKE_HOOKS = `(prototype) => {
-  let observer, wrapper;
+  let first, last, wrapper;
   const hooks = {
-    observe(callback) { observer = new WeakRef(callback); },
+    observe(callback) { last = new WeakRef(callback); first ??= last; },
     install() {
       const { connect } = prototype;
       if (connect === wrapper) return;
       wrapper = prototype.connect = function (...given) {
         const args = hooks.redirect?.(given) ?? given;
-        observer?.deref()?.(this, args);
+        last?.deref()?.(this, args) || first?.deref()?.(this, args);
         return connect.apply(this, args);
       };
     },
@@ -64,10 +64,11 @@ export function redirectConnections(redirect: (target: Target) => Target | undef
 }
 
 /**
- * Replaces any earlier observer. It sees the target after a redirect.
+ * Replaces any earlier observer. It sees the target after a redirect. The thread's first observer, which is that of Jest's
+ * global setup, takes over when the last one is gone or returns false.
  * @returns an object that the caller must keep for as long as it wants to be called
  */
-export function observeConnections(observe: (socket: Socket, target: Target) => void): object {
+export function observeConnections(observe: (socket: Socket, target: Target) => boolean): object {
   const observer: Observer = (socket, args) => observe(socket, targetOf(args));
   installedHooks().observe(observer);
   return observer;

@@ -6,6 +6,7 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type CreateServerOptions, hasFiles, writerOf } from '../library/own-options.js';
 import type { Descriptor, Hosted } from '../library/remote/descriptor.js';
+import { watchMainProcess } from '../library/remote/other-servers.js';
 import { forgetWarnings } from '../library/remote/run-warnings.js';
 import { builtFile } from '../platform/built-file.js';
 import { orNone } from '../platform/or-none.js';
@@ -16,6 +17,8 @@ export { testVariables } from '../library/remote/descriptor.js';
 
 export class GlobalServer {
   private hosted: Hosted | undefined = undefined;
+  /** Set after the first start. */
+  private descriptor: Descriptor | undefined = undefined;
   private filesVersion = '';
 
   constructor(
@@ -23,15 +26,28 @@ export class GlobalServer {
     private readonly isPerWorker: boolean,
   ) {}
 
-  /** Called before each run. @throws the errors of `createServer` */
+  /**
+   * Called before each run. An error in a later run would end watch mode, so that run gets the address of the closed
+   * server instead, and its tests fail.
+   * @throws the errors of `createServer`, in the first run
+   */
   async prepare(): Promise<Descriptor> {
     this.endRun();
     const version = filesVersionOf(this.options ?? {});
     if (version !== this.filesVersion) await this.close();
     this.filesVersion = version;
     const layout = { isBesideTests: false, isPerWorker: this.isPerWorker };
-    this.hosted ??= await startForRunner(this.options, layout);
-    return this.hosted.descriptor;
+    try {
+      this.hosted ??= await startForRunner(this.options, layout);
+      this.descriptor = this.hosted.descriptor;
+    } catch (error) {
+      if (this.descriptor === undefined) throw error;
+      process.emitWarning(`This run has no server. ${(error as Error).message}`, {
+        code: 'RESPD_RELOAD_FAILED',
+      });
+    }
+    watchMainProcess(this.descriptor);
+    return this.descriptor;
   }
 
   endRun(): void {
@@ -57,9 +73,11 @@ function filesVersionOf(options: CreateServerOptions): string {
   return stats.map(({ ctimeMs, size }) => `${ctimeMs} ${size}`).join();
 }
 
-/** Puts first-setup.ts in front of a project's setup files. */
+/** The path of first-setup.ts in the package. */
+export const FIRST_SETUP = builtFile('first-setup.cjs');
+
+/** Puts FIRST_SETUP in front of a project's setup files. */
 export function addFirstSetup(setupFiles: readonly string[] | undefined): void {
-  const file = builtFile('first-setup.cjs');
   if (!Array.isArray(setupFiles) || Object.isFrozen(setupFiles)) return;
-  if (!setupFiles.includes(file)) setupFiles.unshift(file);
+  if (!setupFiles.includes(FIRST_SETUP)) setupFiles.unshift(FIRST_SETUP);
 }

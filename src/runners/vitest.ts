@@ -4,7 +4,13 @@
  * have no server of their own.
  */
 import type { CreateServerOptions } from '../library/own-options.js';
-import { addFirstSetup, GlobalServer, setVariables, testVariables } from './global-server.js';
+import {
+  addFirstSetup,
+  FIRST_SETUP,
+  GlobalServer,
+  setVariables,
+  testVariables,
+} from './global-server.js';
 
 /** The part of vitest's `TestProject` that the setup uses. Before vitest 3, it has only `config` and `provide`. */
 interface Project {
@@ -15,7 +21,10 @@ interface Project {
     readonly browser?: { readonly enabled?: boolean };
     env?: Record<string, string | undefined>;
   };
-  readonly vitest?: { readonly projects: readonly Pick<Project, 'config'>[] };
+  readonly vitest?: { readonly projects: readonly Pick<Project, 'config' | 'vite'>[] };
+  readonly vite?: {
+    readonly config: { readonly server: { readonly fs: { readonly allow: string[] } } };
+  };
   isRootProject?(): boolean;
   provide?(name: never, value: never): void;
   onTestsRerun?(handler: () => Promise<void>): void;
@@ -31,20 +40,30 @@ export async function setup(project: Project = { config: {} }): Promise<() => Pr
   const prepare = async () => {
     const variables = testVariables(await server.prepare());
     setVariables(variables);
-    // The project's REDIS_PASSWORD may belong to an ACL user of this server.
-    const hasUsers = (options?.user ?? options?.aclfile) !== undefined;
+    // The project's REDIS_PASSWORD may be empty, or belong to an ACL user of this server.
+    const keepsPassword =
+      (options?.user ?? options?.aclfile) !== undefined || config.env?.['REDIS_PASSWORD'] === '';
     const entries = Object.entries(variables).filter(
-      ([name, value]) => value !== undefined || !(hasUsers && name === 'REDIS_PASSWORD'),
+      ([name, value]) => value !== undefined || !(keepsPassword && name === 'REDIS_PASSWORD'),
     );
     // The setups of all projects share `process.env`, so each project also gets its own copy.
     config.env = { ...config.env };
     setVariables(Object.fromEntries(entries), config.env);
-    project.provide?.('respdVariables' as never, entries as never);
+    // Before vitest 4, JSON would turn an undefined value into null.
+    const provided = entries.map(([name, value]) => (value === undefined ? [name] : [name, value]));
+    project.provide?.('respdVariables' as never, provided as never);
   };
   await prepare();
   project.onTestsRerun?.(prepare);
   const served = (project.isRootProject?.() && project.vitest?.projects) || [project];
-  for (const { browser, pool, setupFiles } of served.map((each) => each.config))
-    if (NODE_POOLS.includes(pool) && !browser?.enabled) addFirstSetup(setupFiles);
+  for (const each of served) watchProject(each);
   return () => server.close();
+}
+
+function watchProject({ config, vite }: Pick<Project, 'config' | 'vite'>): void {
+  if (!NODE_POOLS.includes(config.pool) || config.browser?.enabled) return;
+  // In a DOM environment, Vite refuses to serve a file of a linked package unless it is listed.
+  const allowed = vite?.config.server.fs.allow;
+  allowed?.push(FIRST_SETUP.replaceAll('\\', '/'));
+  if (allowed || FIRST_SETUP.includes('node_modules')) addFirstSetup(config.setupFiles);
 }

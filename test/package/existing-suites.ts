@@ -4,11 +4,11 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { type SpawnedServer, spawnServer } from '../../src/index.js';
-import { folder, ROOT, write } from './project.js';
+import { folder, ROOT, run, TARBALL, write } from './project.js';
 import { runIn, runTests, writeTest } from './runner-projects.js';
 
 const FLUSHING = `
@@ -71,6 +71,16 @@ describe("respd's address wins over", () => {
     expect(await developers.keys()).toEqual(['precious']);
   });
 
+  test('the env of vitest 2, which passes its context as JSON', () => {
+    writeEnv('vitest-2');
+    write('runners/vitest-2/package.json', '{}');
+    run('npm', 'install', '--prefix', 'runners/vitest-2', 'vitest@2.1.9', TARBALL);
+    const settings = `globals: true, ${globalSetup}, ${env}`;
+    write('runners/vitest-2/vitest.config.mjs', `export default { test: { ${settings} } };`);
+    writeTest('vitest-2/a.test.mjs', OWN_SERVER);
+    expect(runIn('vitest-2', 'node_modules/.bin/vitest run')).toContain('1 passed');
+  });
+
   test("another vitest project's password", () => {
     const other = `{ test: { name: 'b', globals: true, include: ['b.mjs'], ${globalSetup}, provide: { respd: { requirepass: 'b' } } } }`;
     write('runners/vitest-passwords/b.mjs', "test('b', () => {});");
@@ -87,9 +97,12 @@ describe("respd's address wins over", () => {
   });
 });
 
-test("vitest keeps the project's password for an ACL user", () => {
-  const settings = `globalSetup: 'respd/vitest', env: { REDIS_PASSWORD: 'pw' }, provide: { respd: { user: 'ann on >pw ~* +@all' } }`;
-  const code = "test('password', () => deepStrictEqual(process.env.REDIS_PASSWORD, 'pw'));";
+test.each([
+  ['pw', "{ user: 'ann on >pw ~* +@all' }"],
+  ['', '{}'],
+])("vitest keeps the project's password %j with the options %s", (password, options) => {
+  const settings = `globalSetup: 'respd/vitest', env: { REDIS_PASSWORD: '${password}' }, provide: { respd: ${options} }`;
+  const code = `test('password', () => deepStrictEqual(process.env.REDIS_PASSWORD, '${password}'));`;
   runTests('vitest', 'acl', settings, code);
 });
 
@@ -118,6 +131,19 @@ describe.each(RUNNERS)('under %s', (runner, extension) => {
     ]);
   });
 
+  test('a test file that only reads the variable does not count as a stub', () => {
+    writeEnv(`${runner}-reads`);
+    write(`runners/${runner}-reads/load.cjs`, OVERRIDE);
+    const reads = `
+      // Needs a Redis at REDIS_URL: any will do.
+      const REDIS_URL = process.env.REDIS_URL;
+      const { REDIS_PORT, REDIS_URL: url } = process.env;
+      ok(new Map().get('REDIS_URL', 'none') !== url && process.env.REDIS_URL === REDIS_URL);`;
+    expect(warningsIn('reads', "setupFiles: ['./load.cjs']", reads + FLUSHING)).toEqual([
+      expect.stringContaining('REDIS_URL was overwritten'),
+    ]);
+  });
+
   test('one warning names a variable that respd does not set', () => {
     writeEnv(`${runner}-cache`, 'CACHE');
     write(`runners/${runner}-cache/load.cjs`, OVERRIDE);
@@ -135,6 +161,40 @@ describe.each(RUNNERS)('under %s', (runner, extension) => {
       expect.stringMatching(/localhost:6379, .* 'respd\/redirect'/),
     ]);
     expect(warningsIn('default', "setupFiles: ['respd/redirect']", code)).toEqual([]);
+  });
+
+  test.each([
+    ['setup', 1],
+    ['teardown', 1],
+    ['teardown', 2],
+  ])('one warning names the default address in a global %s, with %i workers', (hook, workers) => {
+    const name = `global-${hook}-${workers}`;
+    const connect = `() => new Promise((done) => require('node:net').connect(6379).on('error', () => done()).on('connect', function () { this.destroy(); done(); }))`;
+    const own = { setup: 'async () => {}', teardown: 'async () => {}', [hook]: connect };
+    const settings = `maxWorkers: ${workers}, setupFiles: ['${isolate}', 'respd/redirect'], ${runner === 'jest' ? 'cache: false, ' : ''}${
+      runner === 'jest'
+        ? "globalSetup: './setup.cjs', globalTeardown: './teardown.cjs'"
+        : "globalSetup: ['respd/vitest', './global.mjs']"
+    }`;
+    const warningsAfter = (first: string) => {
+      const root = `runners/${runner}-${name}`;
+      const start = runner === 'jest' ? "await require('respd/jest')(...args);" : '';
+      write(
+        `${root}/setup.cjs`,
+        `module.exports = async (...args) => { ${start} ${first} await (${own.setup})(); };`,
+      );
+      write(`${root}/teardown.cjs`, `module.exports = ${own.teardown};`);
+      write(
+        `${root}/global.mjs`,
+        "export { default as setup } from './setup.cjs'; export { default as teardown } from './teardown.cjs';",
+      );
+      return warningsIn(name, settings, FLUSHING);
+    };
+    // With one worker, Jest runs the setup files in its main process, so their redirect is still in effect.
+    const isRedirected = runner === 'jest' && hook === 'teardown' && workers === 1;
+    const warnings = warningsAfter('');
+    expect(warnings).toEqual(isRedirected ? [] : [expect.stringContaining('localhost:6379')]);
+    expect(warningsAfter("require('respd/redirect');")).toEqual([]);
   });
 
   test('a run without Redis gets no warning', () => {
@@ -190,12 +250,12 @@ describe.each(RUNNERS)('under %s', (runner, extension) => {
     );
   });
 
-  test('watch mode loads a data file again after an edit', async () => {
+  test('watch mode loads a data file again after an edit, and survives a mistake in it', async () => {
     const root = `runners/${runner}-watch`;
     const options = "{ respd: { dataFile: 'seed.redis' } }";
     const settings = `${globalSetup}, ${runner === 'jest' ? 'testEnvironmentOptions' : 'provide'}: ${options}`;
-    const code = (run: number) =>
-      `\ntest('a', async () => console.log('run ${run} has', await server.call('GET', 'plan')));`;
+    const code = (n: number) =>
+      `\ntest('a', async () => console.log('run ${n} has', await server.call('GET', 'plan').catch(() => 'none')));`;
     write(`${root}/seed.redis`, 'SET plan old');
     runTests(runner, 'watch', settings, code(1));
     const child = spawn(
@@ -203,18 +263,23 @@ describe.each(RUNNERS)('under %s', (runner, extension) => {
       [runner === 'jest' ? '--watchAll' : '--watch'],
       { cwd: join(folder, root), env: { PATH: process.env.PATH, NO_COLOR: '1' } },
     );
+    const exited = once(child, 'exit');
     onTestFinished(async () => {
       child.kill();
-      await once(child, 'exit');
+      await exited;
     });
     let output = '';
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (data) => (output += data));
     await expect.poll(() => output).toMatch(/run 1 has old.*(Ran all|Waiting for)/s);
-    write(`${root}/seed.redis`, 'SET plan new');
+    write(`${root}/seed.redis`, 'SETT plan new');
     writeTest(`${runner}-watch/a.test.${extension}`, code(2));
-    await expect.poll(() => output).toMatch(/run 2 has \w+/);
-    expect(output).toContain('run 2 has new');
+    await expect.poll(() => output).toMatch(/run 2 has none.*(Ran all|Waiting for)/s);
+    expect(output).toMatch(/RESPD_RELOAD_FAILED.*seed.redis:1: SETT/);
+    write(`${root}/seed.redis`, 'SET plan new');
+    writeTest(`${runner}-watch/a.test.${extension}`, code(3));
+    await expect.poll(() => output).toMatch(/run 3 has \w+/);
+    expect(output).toContain('run 3 has new');
   });
 });
 
@@ -238,15 +303,25 @@ describe("a project's own global setup for Jest", () => {
   test('and its teardown may use the first server', () => {
     write(
       'runners/jest-teardown/end.cjs',
-      "module.exports = () => new (require('ioredis'))(process.env.REDIS_URL).quit();",
+      "module.exports = async () => { const redis = new (require('ioredis'))(process.env.REDIS_URL); await redis.ping(); await redis.quit(); };",
     );
     const settings = `globalSetup: 'respd/jest', setupFiles: ['respd/jest/isolate'], globalTeardown: './end.cjs'`;
     expect(warningsOf(runTests('jest', 'teardown', settings, FLUSHING))).toEqual([]);
   });
 });
 
-test.each(['automock', 'detectLeaks'])("respd/jest suits Jest's %s", (option) => {
-  const settings = `globalSetup: 'respd/jest', ${option}: true`;
+test('respd/vitest works under jsdom if respd is linked from outside the project', () => {
+  cpSync(join(folder, 'node_modules/respd'), join(folder, 'linked-respd'), { recursive: true });
+  const settings = `globalSetup: '../../linked-respd/dist/vitest.js', environment: 'jsdom'`;
+  expect(runTests('vitest', 'linked', settings, "test('a', () => {});")).toContain('1 passed');
+});
+
+test.each([
+  ['automock', 'true'],
+  ['detectLeaks', 'true'],
+  ['moduleNameMapper', "{ '^node:(net|fs)$': '<rootDir>/package.json' }"],
+])("respd/jest suits Jest's %s", (option, value) => {
+  const settings = `globalSetup: 'respd/jest', ${option}: ${value}`;
   expect(runTests('jest', option, settings, "test('a', () => {});")).toContain('1 passed');
 });
 

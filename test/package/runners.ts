@@ -256,6 +256,8 @@ describe('the runner setups', () => {
         await sharedServer({ name: 'a', port: 1 });
         await using _fault: TestFault = await server.delay({ ms: 1, key: 'a*' });
         await server.restore(await server.snapshot());
+        await server.advance(1, { moveDate: true });
+        [1, 2].forEach(server.advance);
         // @ts-expect-error: not a number
         await server.advance('1');
         // @ts-expect-error: there is no such directive

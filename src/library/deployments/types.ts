@@ -80,10 +80,11 @@ export interface RespdDeployment extends AsyncDisposable {
   settled(timeoutMs?: number): Promise<void>;
   /**
    * Moves the clocks of all nodes forward in steps, so that the nodes exchange heartbeats meanwhile.
-   * With `{ moveDate: true }`, `Date` moves too.
    * @throws RangeError unless `ms` is a non-negative number
    */
-  advance(ms: number, options?: AdvanceOptions): Promise<void>;
+  advance(ms: number): Promise<void>;
+  /** Moves the clocks of all nodes forward, and with `{ moveDate: true }` also `Date` in this thread. */
+  advance(ms: number, options: AdvanceOptions | undefined): Promise<void>;
   /**
    * Prepares for the next test: ends all faults, outages, partitions and slot migrations, takes back the jumps
    * of the default clock, and returns to the initial data.

@@ -24,7 +24,9 @@ export function causeOfForeign(
     return `${overwritten} was overwritten after respd's setup. Look for a setup file that assigns it, or a .env file that is loaded with \`override\`.`;
   if (naming.length > 0)
     return `That address is in ${naming[0]}, which respd does not set. In a setup file, copy respd's REDIS_URL or REDIS_PORT to it.`;
-  const orRedirect = isLocalHost(host) ? ", or add 'respd/redirect' to the setup files" : '';
+  const orRedirect = isLocalHost(host)
+    ? ", or load 'respd/redirect' first, in the setup files and in your own global setup"
+    : '';
   return `Have the client read process.env.REDIS_URL${orRedirect}.`;
 }
 
@@ -36,10 +38,18 @@ function namesAddress(name: string, value: unknown, host: string, port: number):
   );
 }
 
-/** Whether the test file mentions the variable other than to read it. */
+/** Whether the test file has code that sets or deletes the variable. */
 function isStubbedByTest(name: string): boolean {
   const [source = ''] = orNone(() => [readFileSync(currentTestFile()!, 'utf8')]);
   const word = name.replace(/\W/g, '.');
-  const read = `(?<!delete\\s+\\S*)env(?:\\.${word}\\b|\\[.${word}.\\])(?!\\s*=[^=])`;
-  return new RegExp(`\\b${word}\\b`).test(source.replace(new RegExp(read, 'g'), ''));
+  const member = `env(\\.${word}\\b|\\[.${word}.\\])`;
+  const writes = [
+    `${member}\\s*=[^=]`,
+    `delete\\s+\\S*${member}`,
+    // As in `vi.stubEnv('NAME', value)` and `jest.replaceProperty(process.env, 'NAME', value)`.
+    `(stubEnv\\(|process\\.env,)\\s*.${word}\\b`,
+    // A key of an object literal, but not of a destructuring pattern or a type.
+    `[{,]\\s*.?\\b${word}\\b.?\\s*:(?!\\s*string\\b)(?![^{}]*\\}\\s*=)`,
+  ];
+  return new RegExp(writes.join('|')).test(source);
 }

@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { Argument } from '../../server/network/link.js';
-import type { CallOptions, CallReply, ExactReply } from '../server-types.js';
+import type { AdvanceOptions, CallOptions, CallReply, ExactReply } from '../server-types.js';
 import { inspectAs, shownAddresses } from '../summaries.js';
 import { converted, type RawReply, readCallOptions, wordBytes } from '../testing/call-values.js';
 import {
@@ -79,7 +79,7 @@ export function dataControls(send: Send, describe: () => Descriptor, owner: unkn
       return done(send('RESET'));
     },
     flush: () => done(send('FLUSH')),
-    async advance(ms, options) {
+    async advance(ms: number, options?: AdvanceOptions) {
       expectDuration(ms, Number.POSITIVE_INFINITY);
       const { clock } = describe();
       const periodMs = clock === 'manual' ? ms : runningPeriodOf(ms);

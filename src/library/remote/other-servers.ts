@@ -21,7 +21,7 @@ import { warnOncePerRun } from './run-warnings.js';
 const GUIDE = 'See docs/existing-suites.md in the respd package.';
 const BEFORE_SETUP =
   "The application took the server's address before respd's setup file gave this test file its own server, so " +
-  "reset() and advance() act on a server that it does not use. List respd's setup file before all others.";
+  "reset() and advance() act on a server that it does not use. List respd's setup file before all others, and read or copy its variables only after it, not in a global setup.";
 const EARLIER_FILE =
   "The application still uses the server of an earlier test file, so reset() and advance() act on a server that it does not use. With vitest's " +
   "`isolate: false`, modules and their clients outlive a file. Replace 'respd/isolate' by 'respd/vitest/worker', and call server.reset() before each test.";
@@ -44,29 +44,45 @@ export function useServer(descriptor: Descriptor, isOver?: () => boolean): void 
   setVariables(testVariables(descriptor));
 }
 
+/** Watches the project's own global setup and teardown, in the runner's main process. */
+export function watchMainProcess(run: Descriptor): void {
+  watchOf(run).beginRun(run);
+}
+
 function watchOf(run: Descriptor): ConnectionWatch {
   return watch.findOrCreate(() => new ConnectionWatch(run));
 }
 
 class ConnectionWatch {
-  /** A test may have mocked what the check uses, and must not fail for it. */
-  readonly observer = observeConnections((socket, target) =>
-    orNone(() => [this.check(socket, target)]),
-  );
+  readonly observer = observeConnections((socket, target) => {
+    if (this.isOver?.()) return false;
+    // A test may have mocked what the check uses, and must not fail for it.
+    orNone(() => [this.check(socket, target)]);
+    return true;
+  });
   private current: Descriptor;
   private isOver: (() => boolean) | undefined = undefined;
   /** The client ports of the servers that the thread has left, each with the explanation. */
   private readonly earlier = new Map<number, string>();
   /** The sockets that may be connected to the current server. */
   private readonly open: Set<Socket>;
+  /** In a runner's main process: the client ports of the global setups before the latest. */
+  private readonly otherProjects = new Set<number>();
   private readonly warnedCodes = new Set<string>();
 
   /** @param run the first server that the thread has known */
-  constructor(private readonly run: Descriptor) {
+  constructor(private run: Descriptor) {
     this.current = run;
     const sockets = watchSockets();
     this.open = new Set(sockets.list());
     sockets.stop();
+  }
+
+  beginRun(run: Descriptor): void {
+    for (const port of clientPorts(this.run)) this.otherProjects.add(port);
+    this.run = run;
+    this.current = run;
+    this.warnedCodes.clear();
   }
 
   moveTo(next: Descriptor, isOver: (() => boolean) | undefined): void {
@@ -84,7 +100,7 @@ class ConnectionWatch {
   private check(socket: Socket, target: Target): void {
     const host = String(target.host || 'localhost');
     const port = Number(target.port);
-    if (target.path || !port || this.isOver?.()) return;
+    if (target.path || !port || this.otherProjects.has(port)) return;
     if (clientPorts(this.current).includes(port)) {
       this.open.add(socket.once('close', () => this.open.delete(socket)));
     } else if (this.earlier.has(port) && isLocalHost(host)) {
@@ -97,7 +113,7 @@ class ConnectionWatch {
   private checkForeign(host: string, port: number): void {
     const cause = causeOfForeign(this.current, host, port);
     if (cause === undefined) return;
-    const fact = `A test has connected to ${host}:${port}, which is not respd's server.`;
+    const fact = `The test run has connected to ${host}:${port}, which is not respd's server.`;
     this.warn(`${fact} ${cause}`, { code: 'RESPD_OTHER_SERVER' });
   }
 

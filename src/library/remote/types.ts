@@ -1,6 +1,6 @@
 /** The public types of the handles to servers in other threads and processes. */
 import type { RespdNode, SlotMove } from '../deployments/types.js';
-import type { RespdServer, Snapshot } from '../server-types.js';
+import type { AdvanceOptions, RespdServer, Snapshot } from '../server-types.js';
 
 /** A method of `RespdServer` with the same parameters, which returns a promise. */
 type Remote<Name extends keyof RespdServer, Result> = RespdServer[Name] extends (
@@ -23,8 +23,10 @@ export interface TestServer
   reset(): Promise<void>;
   /** Deletes the keys of all databases, and all search indexes. */
   flush: Remote<'flush', void>;
-  /** Moves the server's clock forward. With `{ moveDate: true }`, `Date` in this thread moves too. */
-  advance: Remote<'advance', void>;
+  /** Moves the server's clock forward. */
+  advance(ms: number): Promise<void>;
+  /** Moves the server's clock forward, and with `{ moveDate: true }` also `Date` in this thread. */
+  advance(ms: number, options: AdvanceOptions | undefined): Promise<void>;
   /** Returns the sorted names of the keys that match a KEYS pattern. */
   keys: Remote<'keys', string[]>;
   /** Runs a command in database 0, and returns its reply. */
