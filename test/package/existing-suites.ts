@@ -339,3 +339,14 @@ test('under node:test and respd run, one warning names an overwritten variable',
   );
   expect(warningsOf(output)).toEqual([expect.stringContaining('REDIS_URL was overwritten')]);
 });
+
+test("under Mocha, the guide's command warns of an overwritten variable", () => {
+  const page = readFileSync(join(ROOT, 'docs/existing-suites.md'), 'utf8');
+  const command = /^\| Mocha \| `(.*)` \|$/m.exec(page)![1];
+  writeEnv('mocha');
+  write('runners/mocha/load.cjs', OVERRIDE);
+  writeTest('mocha/test/a.cjs', `\nrequire('../load.cjs');${FLUSHING.replace('test(', 'it(')}`);
+  expect(warningsOf(runIn('mocha', `${command} --timeout 60000 2>&1`))).toEqual([
+    expect.stringContaining('REDIS_URL was overwritten'),
+  ]);
+});
