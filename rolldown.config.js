@@ -100,6 +100,27 @@ const asciiOnly = {
   },
 };
 
+/**
+ * Removes the indentation, which would take 240 KB. The lines stay, because Node.js prints the line of an
+ * uncaught exception. List it after the plugins that recognize a top-level statement by its column.
+ */
+const unindented = {
+  name: 'unindented',
+  generateBundle(_options, bundle) {
+    const tokensOf = ({ code, fileName }) =>
+      minifySync(fileName, code, { compress: false, mangle: false }).code;
+    for (const chunk of chunksOf(bundle)) {
+      const before = tokensOf(chunk);
+      replaceInChunk(bundle, chunk, /^\t+/g, () => '');
+      if (tokensOf(chunk) !== before)
+        this.error(`A line of a template literal in ${chunk.fileName} starts with a tab. Use \\t.`);
+    }
+  },
+};
+
+/** Leaves out the comment with the path of each module. The source maps have the paths. */
+const NO_PATH_COMMENTS = { attachDebugInfo: 'none' };
+
 /** Writes the V8 code cache in a child process: V8 accepts a cache only under the flags that created it. */
 const cachedCode = {
   name: 'cached-code',
@@ -145,6 +166,7 @@ const server = {
   // Removes the AMD branch of a package, which webpack would take for an export of the whole chunk.
   transform: { define: { 'typeof define': '"undefined"' } },
   checks: { pluginTimings: false },
+  experimental: NO_PATH_COMMENTS,
   plugins: [
     sourceMaps,
     noPinoTransports,
@@ -155,6 +177,7 @@ const server = {
     licenses,
     minifiedPackages,
     asciiOnly,
+    unindented,
     sealed,
     standIns,
     cachedCode,
@@ -177,7 +200,8 @@ const apart = (prefix, input, plugins = []) => ({
   input,
   external: isPackage,
   platform: 'node',
-  plugins: [sourceMaps, ...plugins, executable],
+  experimental: NO_PATH_COMMENTS,
+  plugins: [sourceMaps, ...plugins, unindented, executable],
   output: {
     ...server.output,
     cleanDir: false,
