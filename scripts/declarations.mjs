@@ -1,5 +1,5 @@
 /**
- * Build step: bundles the types of the public API into dist/index.d.ts and dist/index.d.cts, as one file for a
+ * Build step: bundles the types of the public API into dist/index.d.cts, as one file for a
  * reader. tsc's own declarations are hundreds of files, and would expose internal types. The other entry points
  * get tsc's declarations, which may import only types that index.ts exports.
  */
@@ -70,7 +70,9 @@ const [types] = generateDtsBundle(
 const index = readFileSync(path('src/index.ts'), 'utf8');
 // `await using` needs this lib, which the user's tsconfig may not include.
 const text = `/// <reference lib="esnext.disposable" />\n${arranged(types, index)}`;
-for (const name of ['index.d.ts', 'index.d.cts']) writeFileSync(path(`dist/${name}`), text);
+writeFileSync(path('dist/index.d.cts'), text);
+// An ES module can import the types of a CommonJS module. Under `module: node16`, the reverse is an error.
+writeFileSync(path('dist/index.d.ts'), "export * from './index.cjs';\n");
 
 /** Makes vitest check the options in `provide: { respd }`. src cannot declare this without importing vitest. */
 const PROVIDED = `import type {} from 'vitest';

@@ -1,4 +1,4 @@
-/** dist/index.d.ts, which the build writes for a reader, checked against the source that it comes from. */
+/** dist/index.d.cts, which the build writes for a reader, checked against the source that it comes from. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,9 +11,9 @@ import { Opened } from '../support/opened.js';
 const SOURCE = fileURLToPath(
   new URL('../../src/server/config/directives/index.js', import.meta.url),
 );
-const TEXT = readFileSync(distFile('index.d.ts'), 'utf8');
+const TEXT = readFileSync(distFile('index.d.cts'), 'utf8');
 const DECLARATIONS = ts
-  .createSourceFile('index.d.ts', TEXT, ts.ScriptTarget.Latest, true)
+  .createSourceFile('index.d.cts', TEXT, ts.ScriptTarget.Latest, true)
   .statements.filter(
     (statement) => !ts.isExportDeclaration(statement),
   ) as ts.DeclarationStatement[];
@@ -31,7 +31,10 @@ test('the file starts with createServer, ends with the directives, and has a com
   expect(names.slice(0, 3)).toEqual(['createServer', 'CreateServerOptions', 'RespdServer']);
   expect(names.at(-1)).toBe('DirectiveOptions');
   expect(names.filter((_, i) => commentOf(DECLARATIONS[i]) === '')).toEqual([]);
-  expect(readFileSync(distFile('index.d.cts'), 'utf8')).toBe(TEXT);
+});
+
+test('ES modules get the same declarations', () => {
+  expect(readFileSync(distFile('index.d.ts'), 'utf8')).toBe("export * from './index.cjs';\n");
 });
 
 test('it exports what src/index.ts exports', () => {
