@@ -1,4 +1,4 @@
-/** A respd process in the private network. Tests use its Unix socket, which no fault affects. */
+/** A server process in the private network. Tests use its Unix socket, which no fault affects. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -18,13 +18,14 @@ export class Host {
     readonly dir: string,
     public ip: string,
     lines: readonly string[],
+    private readonly program: readonly string[] = [process.execPath, distFile('main.js')],
   ) {
     this.isSentinel = lines.some((line) => line.startsWith('sentinel '));
     writeFileSync(join(dir, 'redis.conf'), `protected-mode no\n${lines.join('\n')}\n`);
   }
 
   async start(): Promise<void> {
-    const command = [...this.network.enter, process.execPath, distFile('main.js'), 'redis.conf'];
+    const command = [...this.network.enter, ...this.program, 'redis.conf'];
     const args = ['--port', `${PORT}`, '--bind', this.ip, '--bind-source-addr', this.ip];
     if (this.isSentinel) args.push('--sentinel');
     this.process = ServerProcess.other(command, this.dir, ...args);

@@ -23,7 +23,7 @@ export const PRIVATE_NETWORK: Requirement = {
   needs: 'a network namespace: allow `unshare --user --net`, and put `ip` and `nft` in PATH',
 };
 
-type Hosts = readonly { readonly ip: string }[];
+export type Hosts = readonly { readonly ip: string }[];
 
 /** An nftables expression for the packets in one direction. */
 export function packets(from: Hosts, to: Hosts): string {

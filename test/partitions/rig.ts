@@ -33,8 +33,9 @@ export class Rig {
     return this.hosts.filter(({ isSentinel }) => !isSentinel);
   }
 
-  add(lines: readonly string[]): Host {
-    const host = new Host(this.network, this.opened.folder(), this.newAddress(), lines);
+  /** @param program the server's command, if it is not respd */
+  add(lines: readonly string[], program?: readonly string[]): Host {
+    const host = new Host(this.network, this.opened.folder(), this.newAddress(), lines, program);
     this.hosts.push(this.opened.keep(host));
     onTestFailed(() => console.log(`The log of ${host.ip}:\n${host.process?.output}`));
     return host;

@@ -1,0 +1,120 @@
+/**
+ * Applies faults to a master and two replicas, and plays a careless operator, who promotes any member
+ * however far it lags. The seed fixes the faults, their victims and their lengths.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Random } from '../differential/random.js';
+import { run } from '../support/resp-client.js';
+import { until } from '../support/wait.js';
+import { CLIENT_MACHINES } from './clients.js';
+import { type Host, PORT } from './host.js';
+import { between, packets } from './network.js';
+import type { Rig } from './rig.js';
+
+/** These leave every server's memory intact. */
+export const INTERRUPTIONS = [
+  'isolated master',
+  'isolated replica',
+  'one-way cut',
+  'pause',
+] as const;
+export type Fault = (typeof INTERRUPTIONS)[number];
+
+/** During these faults, the operator can also promote or repoint the victim. */
+const VICTIM_OBEYS: readonly Fault[] = ['isolated replica', 'one-way cut'];
+const MAX_REACTION_MS = 500;
+/** Some faults end before the servers' timeouts, and some after. */
+const FAULT_MS = [500, 2800] as const;
+/** The chance that the operator leaves several masters, or an unfinished sync, to the next fault. */
+const NEGLECT = 0.25;
+
+export class Nemesis {
+  /** The member that the operator has chosen last. */
+  master: Host;
+  readonly events: string[] = [];
+
+  /** @param failovers the chance that the operator promotes a member during a fault */
+  constructor(
+    private readonly rig: Rig,
+    private readonly random: Random,
+    private readonly failovers: number,
+  ) {
+    this.master = rig.hosts[0];
+  }
+
+  async apply(fault: Fault): Promise<void> {
+    const { random, rig } = this;
+    const victim = this.victimOf(fault);
+    this.note(`${fault}: ${victim.ip}`);
+    const end = this.begin(fault, victim);
+    await sleep(random.below(MAX_REACTION_MS));
+    if (random.chance(this.failovers)) {
+      const reachable = VICTIM_OBEYS.includes(fault) ? rig.hosts : rig.except(victim);
+      const [chosen, ...others] = random.shuffled(reachable);
+      await this.promote(chosen, others.slice(0, random.between(1, others.length)));
+    }
+    await sleep(random.between(...FAULT_MS));
+    this.note('end of the fault');
+    end();
+    if (!random.chance(NEGLECT)) await this.recover(1);
+  }
+
+  /** Leaves one master, and waits until so many replicas have confirmed a write. */
+  async recover(replicas: 1 | 2): Promise<void> {
+    const { master, rig } = this;
+    await this.promote(master, rig.except(master));
+    const isConfirmed = async () => {
+      const client = await master.process.connect();
+      try {
+        if ((await run(client, 'SET probe 1')) !== '+OK') return false;
+        return Number((await run(client, `WAIT ${replicas} 500`)).slice(1)) >= replicas;
+      } finally {
+        client.close();
+      }
+    };
+    await until(isConfirmed, {
+      intervalMs: 50,
+      describe: () => `${replicas} replicas to confirm a write on ${master.ip}`,
+    });
+  }
+
+  private victimOf(fault: Fault): Host {
+    const { master, random, rig } = this;
+    const isMaster =
+      fault === 'isolated master' || (fault !== 'isolated replica' && random.chance(0.5));
+    return isMaster ? master : random.pick(rig.except(master));
+  }
+
+  /** Gives the time by both clocks: that of the servers' logs, and that of the histories. */
+  private note(event: string): void {
+    this.events.push(`${new Date().toISOString()} ${Math.round(performance.now())} ${event}`);
+  }
+
+  /** @returns a function that ends the fault */
+  private begin(fault: Fault, victim: Host): () => unknown {
+    const { random, rig } = this;
+    const [near, far] = random.shuffled(CLIENT_MACHINES);
+    const others = rig.except(victim);
+    switch (fault) {
+      case 'isolated master':
+      case 'isolated replica':
+        rig.network.drop(between([victim, near], [...others, far]));
+        return () => rig.network.heal();
+      case 'one-way cut': {
+        const peers = random.shuffled([...others, far]).slice(0, random.between(2, 3));
+        rig.network.drop([random.pick([packets([victim], peers), packets(peers, [victim])])]);
+        return () => rig.network.heal();
+      }
+      case 'pause':
+        process.kill(victim.process.pid, 'SIGSTOP');
+        return () => process.kill(victim.process.pid, 'SIGCONT');
+    }
+  }
+
+  private async promote(master: Host, followers: readonly Host[]): Promise<void> {
+    this.note(`${master.ip} is to be the master of ${followers.map(({ ip }) => ip)}`);
+    this.master = master;
+    await master.until('REPLICAOF NO ONE', '+OK');
+    for (const host of followers) await host.until(`REPLICAOF ${master.ip} ${PORT}`, '+OK');
+  }
+}
