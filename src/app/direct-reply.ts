@@ -13,7 +13,8 @@ import { ServerGate } from '../server/execution/gate.js';
 import type { WiredServer } from './wiring/wired-server.js';
 
 /** Features that measure or hold back replies. */
-const OBSERVED = ServerGate.Measured | ServerGate.HotKeys | ServerGate.Intercepted;
+const OBSERVED =
+  ServerGate.Measured | ServerGate.HotKeys | ServerGate.Intercepted | ServerGate.Grouped;
 /** Any other flag may affect how a client gets its replies. */
 const IGNORED_FLAGS = ClientFlag.UnixSocket | ClientFlag.WasAuthenticated;
 

@@ -28,7 +28,7 @@ export function slowCronWhenIdle(server: Server): void {
 function hasPeers({ cluster, mode, replication }: Server): boolean {
   // The cluster bus has its own timer.
   if (cluster?.moves.isRunning) return true;
-  return mode === 'sentinel' || replication.isReplica || replication.hasReplicas;
+  return mode === 'sentinel' || replication.isPassive || replication.hasReplicas;
 }
 
 function hasWork({ clients, clock, databasesCron, keyspace }: Server): boolean {

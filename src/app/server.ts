@@ -292,7 +292,7 @@ export class Server implements ServerApi {
   /**
    * Opens the listening sockets. If it throws, nothing is left open.
    * @throws ListenError if an address cannot be bound, TlsConfigError for unusable certificates,
-   *   LoadError for an unusable nodes.conf, or an AOF that another server is using
+   *   LoadError for an unusable nodes.conf or group.conf, or an AOF that another server is using
    */
   async listen(): Promise<void> {
     const { cluster, network } = this;
@@ -304,6 +304,7 @@ export class Server implements ServerApi {
       await cluster?.lock.acquire();
       await locks.acquire();
       cluster?.restore();
+      this.replication.membership.open();
       await network.open();
       await cluster?.listen();
       locks.listening();

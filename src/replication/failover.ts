@@ -36,6 +36,9 @@ const NOT_FORCED = new ReplyError(
 );
 const NO_TARGET = new ReplyError('ERR FAILOVER target HOST and PORT is not a replica.');
 const NOT_ONLINE = new ReplyError('ERR FAILOVER target replica is not online.');
+const NOT_A_MEMBER = new ReplyError(
+  'ERR FAILOVER target is not a member of the synchronous group.',
+);
 
 export interface FailoverParts {
   readonly clock: Clock;
@@ -44,6 +47,8 @@ export interface FailoverParts {
   readonly pauses: PausesApi;
   readonly replicas: Replicas;
   isReplica(): boolean;
+  /** False for a replica outside this master's synchronous group. */
+  mayLead(replica: Replica): boolean;
   /** `follow` makes this server a replica of `master`; `lead` makes it a master again. */
   follow(master: MasterAddress): void;
   lead(): void;
@@ -81,6 +86,7 @@ export class Failover implements FailoverApi {
     const replica = this.find(target);
     if (replica === undefined) throw NO_TARGET;
     if (replica.state !== 'online') throw NOT_ONLINE;
+    if (!this.parts.mayLead(replica)) throw NOT_A_MEMBER;
   }
 
   private find({ host, port }: MasterAddress): Replica | undefined {
@@ -134,12 +140,12 @@ export class Failover implements FailoverApi {
 
   /** The target if it has caught up; without a target, the first replica that has. */
   private findReady(): MasterAddress | undefined {
-    const { replicas } = this.parts;
+    const { mayLead, replicas } = this.parts;
     const candidates = this.target === undefined ? replicas.all() : [this.find(this.target)];
     for (const replica of candidates) {
       if (replica === undefined || !replica.acknowledges || !replica.has(this.wanted)) continue;
       const { ip, port, state } = replica.facts;
-      if (state === 'online' && port !== 0) return { host: ip, port };
+      if (state === 'online' && port !== 0 && mayLead(replica)) return { host: ip, port };
     }
     return undefined;
   }

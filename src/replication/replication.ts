@@ -1,11 +1,12 @@
 /**
  * Replication: wires up the master side (master/), the replica side (replica/) and the stream that
- * both share (stream/).
+ * both share (stream/). A synchronous group (group/) builds on all three.
  *
  *     commands ──> Propagation ──> the stream ──> the backlog ──> replicas         as a master
  *     master ──> the link ──> apply commands ──> the same bytes ──> the backlog    as a replica
  */
 import type { Keyspace } from '../keyspace/keyspace.js';
+import type { Disk } from '../persistence/disk.js';
 import type { Args } from '../resp/args.js';
 import { ReplyError } from '../resp/reply-error.js';
 import type { Call } from '../server/api/call.js';
@@ -38,6 +39,8 @@ import type { Scripting } from '../server/scripting/scripting.js';
 import type { Stats } from '../server/stats.js';
 import { ReplicationCounters } from './counters.js';
 import { Failover } from './failover.js';
+import type { Member } from './group/member.js';
+import { Membership } from './group/membership.js';
 import { History } from './history.js';
 import { AckWaits } from './master/ack-waits.js';
 import { ReplicationCron } from './master/cron.js';
@@ -74,6 +77,9 @@ export interface ReplicationParts {
   readonly stats: Stats;
   readonly persistence: Persistence;
   readonly turn: Turn;
+  readonly runId: string;
+  /** Undefined for a server that keeps no files. */
+  readonly disk: Disk | undefined;
   /** Random bytes, hex-encoded. */
   randomHex(bytes: number): string;
   /** In [0, 1). */
@@ -91,8 +97,12 @@ export interface ReplicationParts {
 const FAILING_OVER = new ReplyError("NOMASTERLINK Can't SYNC while failing over");
 const DIVERGED = new ReplyError("NOMASTERLINK Can't SYNC while diverged from my master");
 const STARTING = new ReplyError('LOADING The server is starting');
+const NO_GROUP = new ReplyError('NOGROUP This server is in no synchronous group.');
 const NOT_A_REPLICA = new ReplyError("ERR PSYNC FAILOVER can't be sent to a master.");
 const OTHER_HISTORY = new ReplyError('ERR PSYNC FAILOVER replid must match my replid.');
+const FROM_OUTSIDE = new ReplyError(
+  'ERR PSYNC FAILOVER cannot promote a member of a synchronous group.',
+);
 const NO_MASTER_LINK = new ReplyError("NOMASTERLINK Can't SYNC while not connected with my master");
 
 export class Replication implements ReplicationApi, ServerPart {
@@ -112,6 +122,7 @@ export class Replication implements ReplicationApi, ServerPart {
   readonly guard: DataGuard;
   readonly failover: Failover;
   readonly link: MasterLink;
+  readonly membership: Membership;
   readonly counters = new ReplicationCounters();
   private hasBegun = false;
 
@@ -158,16 +169,18 @@ export class Replication implements ReplicationApi, ServerPart {
       lostData: this.lostData,
       hasKeys: () => parts.keyspace.databases.some((db) => db.hasLiveKey(parts.clock.now())),
       isElectable: () => this.link.identity?.canReplace() === true,
+      isSuperseded: () => this.member !== undefined && (role.isStandby || !this.member.own.isNew),
     });
     this.failover = this.makeFailover();
     this.link = makeLink(
-      { ...parts, guard: this.guard },
+      { ...parts, guard: this.guard, member: () => this.member },
       applier,
       dropReplicas,
       countRead,
       () => this.counters.recentFullSyncs.record('received', parts.clock.monotonicNow()),
       this.failover,
     );
+    this.membership = this.makeMembership();
     const { replicaof } = config.values;
     if (replicaof !== null) this.startAsReplica(replicaof);
   }
@@ -184,7 +197,8 @@ export class Replication implements ReplicationApi, ServerPart {
   /** Called when the data set has been loaded. */
   begin(): void {
     this.hasBegun = true;
-    if (this.isReplica) this.link.cron();
+    this.membership.begin();
+    if (this.isPassive) this.link.cron();
     else this.lostData.begin(this.hasKeys);
   }
 
@@ -201,7 +215,16 @@ export class Replication implements ReplicationApi, ServerPart {
       clients: () => parts.clients.all(),
       dropReplicas: () => this.replicas.dropAll(),
       isEmpty: () => !this.hasKeys,
+      servesFetch: (client) => this.member?.servesFetch(client) === true,
     });
+  }
+
+  private makeMembership(): Membership {
+    const { applier, failover, history, link, parts, replicas, restart, role, stream } = this;
+    applier.onPositionLost = () => this.member?.lostPosition();
+    const own = { applier, failover, history, link, replicas, restart, role, stream };
+    const roles = { lead: () => this.lead(), promote: () => this.promote() };
+    return new Membership({ ...parts, ...own, ...roles }, parts.disk);
   }
 
   private makePace(): WriterPace {
@@ -228,6 +251,7 @@ export class Replication implements ReplicationApi, ServerPart {
       pauses,
       replicas: this.replicas,
       isReplica: () => this.isReplica,
+      mayLead: ({ client }) => this.member?.leadership?.isMember(client) ?? true,
       follow: (master) => this.follow(master, 'other'),
       lead: () => this.lead(),
     });
@@ -245,7 +269,8 @@ export class Replication implements ReplicationApi, ServerPart {
         this.fullSyncs.request(replica);
       },
       forgetFullSync: (replica) => this.fullSyncs.forget(replica),
-      refusal: () => this.whyNoReplicas(),
+      refusal: (client) => this.whyNoReplicas(client),
+      onAcknowledged: (client, offset) => this.member?.leadership?.acknowledge(client, offset),
       delaysPackets: () => config.values['repl-disable-tcp-nodelay'],
       isStreamPaused: () => pauses.isPaused('replicas'),
       onChanged: () => this.replicationCron.checkEnough(),
@@ -262,7 +287,7 @@ export class Replication implements ReplicationApi, ServerPart {
       log,
       replicas: this.replicas,
       stream: this.stream,
-      isReplica: () => this.isReplica,
+      isReplica: () => this.isPassive,
       isYielding: () => this.lostData.isYielding,
       isHandingOver: () => pauses.has('shutdown') || pauses.has('failover'),
       scheduleTurn: () => turn.schedule(),
@@ -287,14 +312,18 @@ export class Replication implements ReplicationApi, ServerPart {
       randomHex,
       propagatePending: () => propagation.propagatePending(),
       isWhole: () => persistence.isWhole,
+      isAwaited: ({ client }) => this.member?.isAwaited(client) === true,
     });
   }
 
   /** The error for SYNC and PSYNC, or undefined if a new replica can be accepted. */
-  private whyNoReplicas(): ReplyError | undefined {
+  private whyNoReplicas(client: Client): ReplyError | undefined {
+    const { member } = this;
+    if (member?.servesFetch(client)) return undefined;
     if (this.failover.state !== 'no-failover') return FAILING_OVER;
     if (this.applier.divergence.isActive) return DIVERGED;
-    return this.isReplica && this.link.state !== 'connected' ? NO_MASTER_LINK : undefined;
+    if (this.isReplica && this.link.state !== 'connected') return NO_MASTER_LINK;
+    return member?.syncRefusal(client);
   }
 
   /** Whether any replicas are connected. */
@@ -305,6 +334,7 @@ export class Replication implements ReplicationApi, ServerPart {
   /** Called when a client's connection has closed. */
   forget(client: Client): void {
     if ((client.flags & ClientFlag.Replica) !== 0) this.replicas.forget(client);
+    this.member?.leadership?.forget(client);
   }
 
   tellReplicas(request: Args): void {
@@ -316,6 +346,21 @@ export class Replication implements ReplicationApi, ServerPart {
     const verdict = this.lostData.check(client, text);
     this.replicationCron.checkEnough();
     return verdict;
+  }
+
+  /** Defined for a member of a synchronous group. */
+  get member(): Member | undefined {
+    return this.membership.member;
+  }
+
+  joinGroup(client: ClientApi, text: string): void {
+    if (this.member === undefined) throw NO_GROUP;
+    this.member.join(client as Client, text);
+  }
+
+  allowFetch(client: ClientApi, text: string): void {
+    if (this.member === undefined) throw NO_GROUP;
+    this.member.allowFetch(client as Client, text);
   }
 
   changeId(): void {
@@ -339,10 +384,13 @@ export class Replication implements ReplicationApi, ServerPart {
     cron.every(0, () => this.guard.sample());
     cron.every(0, () => this.link.cron());
     cron.every(0, () => this.failover.check());
+    cron.every(0, () => this.member?.leadership?.cron());
+    cron.every(1000, () => this.member?.leadership?.keepAlive());
   }
 
   /** Called at shutdown. */
   stop(): void {
+    this.membership.stop();
     this.applier.disconnect();
     this.link.leave();
   }
@@ -350,12 +398,18 @@ export class Replication implements ReplicationApi, ServerPart {
   // ---- role
 
   get isReplica(): boolean {
+    return this.role.isReplica && !this.role.isStandby;
+  }
+
+  get isPassive(): boolean {
     return this.role.isReplica;
   }
 
   get master(): (MasterAddress & { readonly state: LinkState }) | undefined {
     const { master, state } = this.link;
-    return master === undefined || state === 'none' ? undefined : { ...master, state };
+    // A group's master uses the link to fetch.
+    if (master === undefined || state === 'none' || this.role.isStandby) return undefined;
+    return { ...master, state };
   }
 
   get offset(): number {
@@ -371,6 +425,7 @@ export class Replication implements ReplicationApi, ServerPart {
   follow(master: MasterAddress, kind: MasterKind = this.orderedKind): void {
     if (kind !== 'same') this.guard.leftMaster(kind, this.isReplica);
     this.lostData.end();
+    this.member?.resign();
     this.parts.config.force('replicaof', master);
     this.stream.countUnseen();
     this.role.follow();
@@ -393,24 +448,35 @@ export class Replication implements ReplicationApi, ServerPart {
   }
 
   lead(): void {
-    const { config, persistence } = this.parts;
-    config.force('replicaof', null);
+    this.parts.config.force('replicaof', null);
     this.link.leave();
     this.guard.leftMaster('other');
+    if (this.member === undefined) this.promote();
+    else {
+      this.applier.applyLeftover();
+      this.member.lead();
+      this.parts.onRole();
+    }
+  }
+
+  /** Starts to produce the stream. A member of a synchronous group does that when it has a term. */
+  private promote(): void {
     this.role.lead();
     this.parts.onRole();
     // Resume the AOF in case a failed full sync has left it suspended.
-    persistence.appendOnly.file.resume();
+    this.parts.persistence.appendOnly.file.resume();
   }
 
   takeOver(id: string): void {
     if (!this.isReplica) throw NOT_A_REPLICA;
     if (id.toLowerCase() !== this.history.id) throw OTHER_HISTORY;
+    if (this.member !== undefined) throw FROM_OUTSIDE;
     this.lead();
   }
 
   applyConfig(config: Config): void {
     this.role.applyConfig(config);
+    this.membership.applyConfig(config);
     config.follow(['repl-backlog-size'], (values) => {
       this.backlog.limitBytes = values['repl-backlog-size'];
     });
@@ -421,7 +487,7 @@ export class Replication implements ReplicationApi, ServerPart {
 
   /** The replication ID and offset of the data set, or undefined if it has no valid ones. */
   get position(): StreamPosition | undefined {
-    if (this.isReplica) return this.applier.position;
+    if (this.isPassive) return this.applier.position;
     return this.stream.isOpen ? this.stream.position : undefined;
   }
 
@@ -439,7 +505,7 @@ export class Replication implements ReplicationApi, ServerPart {
     if (heldFrom !== NONE_HELD && this.parts.config.values.appendfsync === 'always') return;
     this.replicas.send();
     // Only a master has writers to throttle.
-    if (!this.isReplica) this.pace.check();
+    if (!this.isPassive) this.pace.check();
     this.failover.check();
   }
 }

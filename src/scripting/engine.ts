@@ -113,8 +113,11 @@ export interface ScriptHost {
   readonly callMicros: number;
   /** The RESP version of command replies, 2 or 3. A change lasts until the script ends. */
   resp: number;
-  /** Selects where subsequent writes are propagated (redis.set_repl): a ReplicationTarget. */
-  setReplication(targets: number): void;
+  /**
+   * Selects where subsequent writes are propagated (redis.set_repl): a ReplicationTarget.
+   * @returns an error message if that is not allowed
+   */
+  setReplication(targets: number): string | undefined;
   /** Whether ACLs allow the command in `request`, or an error message if it is not valid. */
   mayRun(): boolean | string;
   /** Writes to the server log. @param level a LogLevel */

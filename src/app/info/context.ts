@@ -141,6 +141,14 @@ export interface InfoLines {
   ): void;
 }
 
+/** The most characters of a message in INFO, which may contain a key. */
+const TEXT_MAX = 1000;
+
+/** A message as the value of a line. Clients parse a value with `=` as a list of fields. */
+export function asInfoText(message: string): string {
+  return message.slice(0, TEXT_MAX).replace(/[\r\n=]/g, ' ');
+}
+
 export interface InfoSection {
   /** As in INFO's arguments. */
   readonly name: string;

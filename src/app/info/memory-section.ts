@@ -77,7 +77,10 @@ export const memorySection: InfoSection = {
     overhead(out, 'rss_overhead_ratio', 'rss_overhead_bytes', residentBytes, activeBytes);
     // The memory of Node.js itself is not fragmentation; it is reported as rss_overhead.
     overhead(out, 'mem_fragmentation_ratio', 'mem_fragmentation_bytes', activeBytes, usedBytes);
-    out.add('mem_not_counted_for_evict', report.aofBufferBytes + report.replicaBytes);
+    out.add(
+      'mem_not_counted_for_evict',
+      report.aofBufferBytes + report.replicaBytes + report.heldBytes,
+    );
     out.add('mem_replication_backlog', report.backlogBytes);
     out.add('mem_total_replication_buffers', report.backlogBytes + report.replicaBytes);
     out.add('mem_clients_slaves', report.replicaBytes);

@@ -1,5 +1,5 @@
 /** The lines of INFO replication that only a replica has. */
-import type { InfoContext, InfoLines } from './context.js';
+import { asInfoText, type InfoContext, type InfoLines } from './context.js';
 
 export function replicaLines(out: InfoLines, { clock, config, replication }: InfoContext): void {
   const { applier, guard, link } = replication;
@@ -29,13 +29,14 @@ export function replicaLines(out: InfoLines, { clock, config, replication }: Inf
   out.add('master_current_sync_attempts', link.currentAttempts);
   out.add('master_total_sync_attempts', link.totalAttempts);
   if (link.syncError !== undefined) {
-    // Clients parse a value with `=` as a list of fields.
-    out.add('master_sync_error', link.syncError.slice(0, ERROR_MAX).replace(/[\r\n=]/g, ' '));
+    out.add('master_sync_error', asInfoText(link.syncError));
     out.add('master_sync_retry_in_seconds', Math.ceil(link.retryInMs / 1000));
   }
   if (guard.keepsData) out.add('replica_keeps_data', 1);
+  // Sentinels never promote a replica whose link has long been down. An intact member's age does not matter.
+  const ageMs = replication.member?.own.isIntact ? undefined : downMs;
   if (isUp) out.add('master_link_up_since_seconds', seconds(nowMs - link.upSinceMs));
-  else out.add('master_link_down_since_seconds', seconds(downMs));
+  else out.add('master_link_down_since_seconds', seconds(ageMs));
   out.add('total_disconnect_time_sec', seconds(link.pastDownMs + (downMs ?? 0)));
   const { command, count, isActive, resyncInMs } = applier.divergence;
   const priority = guard.lacksData ? 0 : values['replica-priority'];
@@ -57,5 +58,3 @@ export function replicaLines(out: InfoLines, { clock, config, replication }: Inf
 const LAST_PRIORITY = 2 ** 31 - 1;
 /** The offset that Redis reports before a replica has ever synced. */
 const NO_OFFSET = 1;
-/** The characters of `master_sync_error`, which may contain a key. */
-const ERROR_MAX = 1000;

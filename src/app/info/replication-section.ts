@@ -1,5 +1,6 @@
 /** INFO replication, and the one line of INFO cluster. */
 import type { InfoSection } from './context.js';
+import { groupLines } from './group-lines.js';
 import { replicaLines } from './replica-lines.js';
 
 export const replicationSection: InfoSection = {
@@ -30,6 +31,7 @@ export const replicationSection: InfoSection = {
       out.add('writers_slowed_milliseconds', Math.floor(waitedMs));
     }
     if (replication.lostData.isYielding) out.add('master_yielding', 1);
+    if (replication.member !== undefined) groupLines(out, replication.member);
     out.add('master_failover_state', replication.failover.state);
     out.add('master_replid', history.id);
     out.add('master_replid2', history.id2);

@@ -101,6 +101,9 @@ function makeGateParts(server: WiredServer): GateParts {
     get replica() {
       return server.replication.role;
     },
+    get group() {
+      return server.replication.member?.leadership?.commands;
+    },
     get scripts() {
       return server.scripting;
     },

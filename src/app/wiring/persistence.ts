@@ -52,6 +52,7 @@ export function makePersistence(server: WiredServer, options: ServerOptions): Pe
     },
     history: () => server.replication.restart,
     position: () => server.replication.position,
+    groupRecord: () => server.replication.member?.record,
     exactPosition: () => server.replication.exactPosition,
     usedBytes: () => server.memory.used(),
     sampleMemory: () => server.memory.sample(),

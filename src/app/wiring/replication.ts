@@ -31,6 +31,8 @@ export function makeReplication(server: WiredServer, options: ServerOptions): Re
     slices: server.slices,
     stats: server.stats,
     turn: server.turn,
+    runId: server.runId,
+    disk: options.hasFiles === false ? undefined : server.directory.disk,
     randomHex: (bytes) => server.randomHex(bytes),
     listeningPort: (isTls) => (isTls && server.tlsPort) || server.port,
     memory: () => server.databasesCron.memoryLimit,

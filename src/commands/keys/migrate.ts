@@ -117,11 +117,11 @@ function runMigrate(call: Call): void {
     credentials: options.credentials.map((i) => Buffer.from(args.view(i))),
     timeoutMs: timeoutMs <= 0 ? DEFAULT_TIMEOUT_MS : timeoutMs,
   };
-  const wasReplica = server.replication.isReplica;
+  const wasReplica = server.replication.isPassive;
   const migrated = { entries, keepsLinks, replaces: options.replaces };
   server.migration.send(call, target, migrated, (result) => {
     // A server that has become a replica meanwhile must keep the same keys as its master.
-    const isDemoted = server.replication.isReplica && !wasReplica;
+    const isDemoted = server.replication.isPassive && !wasReplica;
     finish(call, options.copies || isDemoted ? [] : keys, result);
   });
 }

@@ -1,8 +1,18 @@
 /** The DEBUG subcommands for replication. */
+import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 
+/** For the subcommands after which the members of a synchronous group would have different data. */
+export function refuseInGroup({ args, server }: Call): void {
+  if (server.config.values['synchronous-group'] === null) return;
+  const name = args.text(1).toUpperCase();
+  throw new ReplyError(`ERR DEBUG ${name} is not allowed on a member of a synchronous group`);
+}
+
 /** DEBUG REPLICATE command …: sends a command to the replicas without running it here. */
-export function debugReplicate({ args, reply, server }: Call): void {
+export function debugReplicate(call: Call): void {
+  const { args, reply, server } = call;
+  refuseInGroup(call);
   server.replication.tellReplicas(args.tail(2));
   reply.ok();
 }

@@ -87,6 +87,14 @@ export const replconf: CommandSpec = {
         reply.status(call.server.replication.checkHistory(call.client, args.text(i + 1)));
         return;
       }
+      if (args.is(i, 'GROUP-JOIN')) {
+        call.server.replication.joinGroup(call.client, args.text(i + 1));
+        return;
+      }
+      if (args.is(i, 'GROUP-FETCH')) {
+        call.server.replication.allowFetch(call.client, args.text(i + 1));
+        continue;
+      }
       const name = args.text(i);
       const option = replicaOption(name);
       if (option === undefined) {

@@ -111,7 +111,7 @@ export class DirectCommands {
   private invoke(command: RegisteredCommand, args: Args, db: number, nowMs?: number): void {
     const { client, writer } = this;
     const { call, clock, execution, keyspace, replication, turn } = this.idleServer;
-    if (replication.isReplica && (command.bits & CommandBit.Write) !== 0)
+    if (replication.isPassive && (command.bits & CommandBit.Write) !== 0)
       throw new CommandError(READ_ONLY);
     const database = keyspace.databases[db];
     if (database === undefined) throw new CommandError('ERR DB index is out of range');

@@ -13,8 +13,16 @@
  * had no checksums, and are ignored.
  *
  * The offset cannot be computed from the commands, because the replication stream also contains PINGs.
+ * A member of a synchronous group writes one more line before these (group-record.ts).
  */
 import type { Disk } from '../disk.js';
+import {
+  asDiverged,
+  formatGroupRecord,
+  GROUP_ANNOTATION,
+  type GroupRecord,
+  parseGroupRecord,
+} from '../group-record.js';
 import type { CommandBuffer } from './command-buffer.js';
 import { type Digests, FileDigest } from './file-digest.js';
 import type { AofFile } from './manifest.js';
@@ -31,7 +39,7 @@ export interface AofPosition {
 
 /** Whether a line is one of these annotations, of either version. */
 export function isPositionAnnotation(line: string): boolean {
-  return /^#(REPL|POS|HISTORY|AT):/.test(line);
+  return /^#(REPL|POS|HISTORY|AT|GROUP):/.test(line);
 }
 
 const NOWHERE = -1;
@@ -61,6 +69,8 @@ export class PositionWriter {
   private files = '';
   private offset = NOWHERE;
   private sequence = NOWHERE;
+  private group: GroupRecord | undefined = undefined;
+  private groupSequence = NOWHERE;
 
   constructor(private readonly buffer: CommandBuffer) {}
 
@@ -69,6 +79,7 @@ export class PositionWriter {
     this.digest = digest;
     this.digested = 0;
     this.id = '';
+    this.group = undefined;
   }
 
   /** Called before the first `count` bytes leave the buffer, because they are in the file. */
@@ -100,6 +111,23 @@ export class PositionWriter {
     buffer.annotate(`${digest.hex}\r\n`);
   }
 
+  /**
+   * Appends a member's record, if its term has changed or there have been commands.
+   * @param isPeriodic whether a changed offset is enough
+   * @returns whether the file is now up to date, so that the replication position may follow
+   */
+  recordGroup(record: GroupRecord, sequence: number, isPeriodic: boolean): boolean {
+    const { group } = this;
+    const isSame =
+      record.term === group?.term && record.name === group.name && sequence === this.groupSequence;
+    if (isSame && record.offset === group.offset) return true;
+    if (isSame && !isPeriodic) return false;
+    this.group = record;
+    this.groupSequence = sequence;
+    this.buffer.annotate(`${GROUP_ANNOTATION}${formatGroupRecord(record)}\r\n`);
+    return true;
+  }
+
   /** Records no more positions in this file. @param cancelsLast whether one may have been recorded */
   stop(cancelsLast: boolean): void {
     if (!this.digest?.isExact) return;
@@ -118,23 +146,27 @@ export class PositionWriter {
 export class PositionReader {
   /** The position at the end of the files that have been read, if it is recorded and valid. */
   position: AofPosition | undefined = undefined;
+  /** The last record of a synchronous group in those files. */
+  group: GroupRecord | undefined = undefined;
   readonly digests: Digests = new Map();
   private readonly files: AofFile[] = [];
   // The state of the current file.
   private history = '';
   private last: { line: string; history: string; at: number } | undefined = undefined;
+  private lastGroup: { line: string; at: number } | undefined = undefined;
 
   constructor(private readonly warn: (text: string) => void) {}
 
   beginFile(): void {
     this.history = '';
-    this.last = undefined;
+    this.last = this.lastGroup = undefined;
   }
 
   /** Processes an annotation. @param at its file offset */
   take(line: string, at: number): void {
     if (line.startsWith(POSITION_PREFIX)) this.last = { line, history: this.history, at };
     else if (line.startsWith('#REPL:')) this.history = line;
+    else if (line.startsWith(GROUP_ANNOTATION)) this.lastGroup = { line, at };
   }
 
   /**
@@ -149,7 +181,11 @@ export class PositionReader {
     size: number,
     lastDataAt: number,
   ): void {
-    const { last } = this;
+    const { last, lastGroup } = this;
+    if (lastGroup !== undefined) {
+      const record = parseGroupRecord(lastGroup.line.slice(GROUP_ANNOTATION.length));
+      this.group = lastGroup.at < size ? (record ?? this.group) : asDiverged(record);
+    }
     if (lastDataAt >= 0 || last !== undefined) this.position = undefined;
     if (verifier !== undefined) {
       if (last !== undefined && last.at + last.line.length <= size) {

@@ -28,6 +28,7 @@ import type { Args } from '../../resp/args.js';
 import { encodeRequest } from '../../resp/encode-request.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Disk } from '../disk.js';
+import type { GroupRecord } from '../group-record.js';
 import { CommandBuffer } from './command-buffer.js';
 import { FileDigest } from './file-digest.js';
 import { type AofFault, AofHealth } from './health.js';
@@ -191,6 +192,12 @@ export class AofWriter {
   recordPosition(position: AofPosition | undefined, files: string | undefined): void {
     if (this.fd !== NONE && this.health.isOk)
       this.positions.record(position, files, this.parts.sequence());
+  }
+
+  /** See `PositionWriter.recordGroup`. Must not be called inside a transaction. */
+  recordGroup(record: GroupRecord, isPeriodic: boolean): boolean {
+    const canAppend = this.fd !== NONE && this.health.isOk;
+    return canAppend && this.positions.recordGroup(record, this.parts.sequence(), isPeriodic);
   }
 
   /** See `PositionWriter.stop`. */

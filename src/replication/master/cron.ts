@@ -67,7 +67,9 @@ export class ReplicationCron {
    * the stream, so a PSYNC with the old ID could otherwise match different data.
    */
   private closeUnused(ttlSeconds: number): void {
-    const { log, replicas, stream } = this.parts;
+    const { config, log, replicas, stream } = this.parts;
+    // A member's position would go with it.
+    if (config.values['synchronous-group'] !== null) return;
     if (!stream.isOpen || ttlSeconds === 0 || replicas.absentMs <= ttlSeconds * 1000) return;
     stream.history.renew();
     stream.close();

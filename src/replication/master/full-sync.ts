@@ -31,6 +31,8 @@ export interface FullSyncsParts
   propagatePending(): void;
   /** Whether the data set is consistent and may be saved: no operation is suspended halfway. */
   isWhole(): boolean;
+  /** Whether a synchronous group cannot serve until this replica has synced. */
+  isAwaited(replica: Replica): boolean;
 }
 
 export class FullSyncs {
@@ -115,6 +117,7 @@ export class FullSyncs {
     const group = this.nextGroup();
     const enough = values['repl-diskless-sync-max-replicas'];
     if (!this.canUseSockets(group) || (enough > 0 && group.length >= enough)) return true;
+    if (group.some(this.parts.isAwaited)) return true;
     const since = this.waiting.get(group[0]!)!;
     return clock.monotonicNow() - since >= values['repl-diskless-sync-delay'] * 1000;
   }

@@ -100,8 +100,7 @@ export class Replica {
   }
 
   private get ip(): string {
-    const { addr } = this.client;
-    return this.options.address || addr.slice(0, addr.lastIndexOf(':')).replace(/[[\]]/g, '');
+    return announcedIp(this.client, this.options);
   }
 
   /** Whether it is Valkey 9 or later, which has hash field TTLs in an RDB format of its own. */
@@ -247,6 +246,10 @@ export class Replica {
     this.reader?.release();
     this.client.onDrain = undefined;
   }
+}
+
+export function announcedIp({ addr }: Client, { address }: ReplicaOptions): string {
+  return address || addr.slice(0, addr.lastIndexOf(':')).replace(/[[\]]/g, '');
 }
 
 export function newReplicaOptions(): ReplicaOptions {

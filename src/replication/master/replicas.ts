@@ -25,11 +25,12 @@ import {
   type ReplicaOptions,
   type ReplicasApi,
 } from '../../server/api/replication/replicas.js';
+import type { MasterAddress } from '../../server/api/replication/replication.js';
 import type { Client } from '../../server/clients/client.js';
 import type { ServerClock } from '../../server/clock/clock.js';
 import type { ReplicationCounters } from '../counters.js';
 import type { ReplicationStream } from '../stream/stream.js';
-import { newReplicaOptions, Replica } from './replica.js';
+import { announcedIp, newReplicaOptions, Replica } from './replica.js';
 import { describeFullSync, whyFullSync } from './resync.js';
 
 const NEEDS_EOF = new ReplyError('ERR Filtered replica requires EOF capability');
@@ -45,7 +46,8 @@ export interface ReplicasParts {
   requestFullSync(replica: Replica): void;
   forgetFullSync(replica: Replica): void;
   /** The error for SYNC and PSYNC if no new replica can be accepted now. */
-  refusal(): ReplyError | undefined;
+  refusal(client: Client): ReplyError | undefined;
+  onAcknowledged(client: Client, offset: number): void;
   /** `repl-disable-tcp-nodelay` */
   delaysPackets(): boolean;
   /** Whether the offset must not advance, because writes are paused. */
@@ -81,6 +83,10 @@ export class Replicas implements ReplicasApi {
     return this.replicas.values();
   }
 
+  find(client: Client): Replica | undefined {
+    return this.replicas.get(client);
+  }
+
   facts(): readonly ReplicaFacts[] {
     return [...this.replicas.values()].map((replica) => replica.facts);
   }
@@ -93,6 +99,12 @@ export class Replicas implements ReplicasApi {
     const options = newReplicaOptions();
     this.options.set(client, options);
     return options;
+  }
+
+  /** Where the server behind a client listens, by what it has announced. */
+  addressOf(client: Client): MasterAddress {
+    const options = this.optionsOf(client);
+    return { host: announcedIp(client, options), port: options.port };
   }
 
   sync(client: ClientApi): void {
@@ -126,7 +138,7 @@ export class Replicas implements ReplicasApi {
   }
 
   private prepare(client: Client): Replica {
-    const refusal = this.parts.refusal();
+    const refusal = this.parts.refusal(client);
     if (refusal !== undefined) throw refusal;
     if (client.output.ownBytes > 0) throw PENDING_OUTPUT;
     const options = this.optionsOf(client);
@@ -193,7 +205,10 @@ export class Replicas implements ReplicasApi {
   // ---- ACKs and sending
 
   acknowledge(client: ClientApi, offset: number, syncedOffset: number | undefined): void {
-    this.replicas.get(client)?.acknowledge(offset, syncedOffset);
+    const replica = this.replicas.get(client);
+    if (replica === undefined) return;
+    replica.acknowledge(offset, syncedOffset);
+    this.parts.onAcknowledged(replica.client, offset);
   }
 
   /** Schedules a REPLCONF GETACK for the end of the turn, on behalf of a blocked client. */

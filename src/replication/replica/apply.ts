@@ -73,6 +73,12 @@ export class StreamApplier implements RequestRunner {
   onLost: (why: string) => void = () => {};
   /** Called when the master connects or disconnects, and when the position becomes invalid. */
   onSwitched: () => void = () => {};
+  /** Called when the data has diverged from its position, or is about to be replaced. */
+  onPositionLost: () => void = () => {};
+  /** Whether that has happened, and no sync has given the data a position since. */
+  hasLostPosition = false;
+  /** No greater offset is acknowledged. A member of a synchronous group sets it. */
+  ackLimit = Number.POSITIVE_INFINITY;
   /** Set when the stream changes the data, which PINGs and messages do not. */
   hasWritten = false;
 
@@ -120,7 +126,7 @@ export class StreamApplier implements RequestRunner {
   diverge(command: string): void {
     if (this.divergence.isActive) return;
     this.divergence.begin(command);
-    this.forgetPosition();
+    this.losePosition();
   }
 
   /** Whether it is time to reconnect for a full sync after a divergence. */
@@ -136,6 +142,7 @@ export class StreamApplier implements RequestRunner {
    */
   keepPosition(db: number): void {
     this.hasPosition = true;
+    this.hasLostPosition = false;
     this.selected = db;
   }
 
@@ -143,6 +150,13 @@ export class StreamApplier implements RequestRunner {
   forgetPosition(): void {
     this.hasPosition = false;
     this.onSwitched();
+  }
+
+  /** Like `forgetPosition`, because the offset no longer describes the data. */
+  losePosition(): void {
+    this.forgetPosition();
+    this.hasLostPosition = true;
+    this.onPositionLost();
   }
 
   /** The master client, while connected. */
@@ -182,8 +196,7 @@ export class StreamApplier implements RequestRunner {
     stream.reset();
     this.parts.synced.reset();
     this.safe = at.offset;
-    this.hasPosition = true;
-    this.selected = at.db;
+    this.keepPosition(at.db);
     this.connect(transport, rest, peer);
   }
 
@@ -255,7 +268,7 @@ export class StreamApplier implements RequestRunner {
     const { client } = this;
     if (client === undefined) return;
     const { isAofOn, synced } = this.parts;
-    const words = ['REPLCONF', 'ACK', String(this.safeOffset())];
+    const words = ['REPLCONF', 'ACK', String(Math.min(this.safeOffset(), this.ackLimit))];
     if (isAofOn() && !this.divergence.isActive) words.push('FACK', String(synced.offset));
     client.queueReply([encodeRequest(...words)]);
   }
@@ -438,7 +451,7 @@ export class StreamApplier implements RequestRunner {
       `Protocol error (${error}) from master ${client.addr}: closing the connection, and requesting ` +
         'a full sync',
     );
-    this.forgetPosition();
+    this.losePosition();
     this.isApplying = true;
     client.close(false);
   }

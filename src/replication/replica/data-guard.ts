@@ -40,6 +40,8 @@ export interface DataGuardParts {
   hasKeys(): boolean;
   /** Whether a cluster would elect this replica if its master yielded. */
   isElectable(): boolean;
+  /** Whether the rules of a synchronous group decide whose data wins. */
+  isSuperseded(): boolean;
 }
 
 interface Moment {
@@ -78,14 +80,16 @@ export class DataGuard {
   }
 
   get refusesEmptySnapshot(): boolean {
-    const { config, hasKeys } = this.parts;
+    const { config, hasKeys, isSuperseded } = this.parts;
+    if (isSuperseded()) return false;
     if (config.values['replica-refuse-empty-master'] === true) return hasKeys();
     return this.usesHistory && this.master === 'same' && this.verdict !== 'OK' && this.isOn;
   }
 
   /** Whether this replica has started empty and has not synced, so that it must not be promoted. */
   get lacksData(): boolean {
-    const { applier, config, hasKeys, lostData } = this.parts;
+    const { applier, config, hasKeys, isSuperseded, lostData } = this.parts;
+    if (isSuperseded()) return false;
     return (
       checksHistory(config) && (lostData.isBlank || (applier.position === undefined && !hasKeys()))
     );
@@ -96,7 +100,8 @@ export class DataGuard {
   }
 
   private get isOn(): boolean {
-    const { config, hasKeys, lostData } = this.parts;
+    const { config, hasKeys, isSuperseded, lostData } = this.parts;
+    if (isSuperseded()) return false;
     return checksHistory(config) && this.master !== 'other' && !lostData.isBlank && hasKeys();
   }
 

@@ -10,6 +10,7 @@
  *     version       REPLCONF version … capa respd    │          likewise; only Valkey and respd know it
  *     capabilities  REPLCONF capa eof capa psync2 ───┘          likewise
  *     identity      CLUSTER MYID, in cluster mode only          the node ID; on error, confirm over the bus
+ *     group         REPLCONF group-join, in a synchronous group   repeated until the master admits this member
  *     history       REPLCONF check-history, if configured       whether the master has lost this replica's data
  *     psync         PSYNC id offset                             +FULLRESYNC id offset | +CONTINUE [id]
  *
@@ -43,6 +44,18 @@ export interface MasterIdentity {
   canReplace(): boolean;
 }
 
+/** After 'alone', the member follows a server that is in no group. */
+export type GroupOutcome = 'again' | 'admitted' | 'alone' | { readonly refusal: string };
+
+/** The step of a member of a synchronous group (group/handshake-steps.ts). */
+export interface GroupStep {
+  /** Whether the other server is a replica. It answers PING with an error if its data is stale. */
+  readonly isFetch: boolean;
+  request(): Buffer;
+  take(line: string): GroupOutcome;
+  takesSnapshot(offset: number): boolean;
+}
+
 /** The values that this replica sends in the handshake. */
 export interface ReplicaFacts {
   /**
@@ -58,6 +71,7 @@ export interface ReplicaFacts {
   readonly position: PsyncPosition | undefined;
   /** Whether to send PSYNC … FAILOVER, which promotes the other server. */
   readonly isFailover: boolean;
+  readonly group?: GroupStep | undefined;
   readonly guard?: Pick<DataGuard, 'accepts' | 'needsSupport' | 'question' | 'unsupported'>;
 }
 
@@ -83,6 +97,7 @@ type Step =
   | 'version'
   | 'capabilities'
   | 'identity'
+  | 'group'
   | 'history'
   | 'history-support'
   | 'psync';
@@ -99,6 +114,8 @@ const LOST_DATA =
   'have restored the master on purpose, discard this data with CONFIG SET ' +
   'replica-refuse-empty-master no, and set it back after the sync. Otherwise follow ' +
   '"Promoting the replica" in docs/replication.md.';
+const OLD_SNAPSHOT =
+  'Refusing a snapshot from before this member was admitted. Waiting for the next one.';
 const FULL_RESYNC = /^\+FULLRESYNC ([0-9a-zA-Z]{40}) (\d+)$/;
 const CONTINUE = /^\+CONTINUE(?:\s+([0-9a-zA-Z]{40}))?\s*$/;
 /** Replies to PING that only mean that AUTH is needed. The handshake continues. */
@@ -108,6 +125,8 @@ const NOT_YET = /^-(NOMASTERLINK|LOADING|MASTERDOWN|BUSY)\b/;
 
 export class Handshake {
   private step: Step = 'ping';
+  /** Whether a member of a synchronous group has agreed to this sync. */
+  private isAdmitted = false;
 
   constructor(
     private readonly facts: ReplicaFacts,
@@ -154,6 +173,8 @@ export class Handshake {
         return undefined;
       case 'identity':
         return this.identified(line, this.identity!);
+      case 'group':
+        return this.joined(line, this.facts.group!);
       case 'history':
       case 'history-support':
         return this.checked(line);
@@ -164,7 +185,7 @@ export class Handshake {
 
   private pinged(line: string): HandshakeEnd | undefined {
     const { facts, identity, log } = this;
-    if (!line.startsWith('+') && !WANTS_LOGIN.test(line)) {
+    if (!line.startsWith('+') && !WANTS_LOGIN.test(line) && !facts.group?.isFetch) {
       log.warning(`Error reply to PING from master: '${line}'`);
       return FAILED;
     }
@@ -191,9 +212,29 @@ export class Handshake {
   }
 
   private askIdentity(): void {
-    this.step = 'identity';
-    if (this.identity === undefined) this.checkHistory();
+    const { group } = this.facts;
+    this.step = group === undefined ? 'identity' : 'group';
+    if (group !== undefined) this.send(group.request());
+    else if (this.identity === undefined) this.checkHistory();
     else this.send(encodeRequest('CLUSTER', 'MYID'));
+  }
+
+  private joined(line: string, group: GroupStep): HandshakeEnd | undefined {
+    const outcome = group.take(line);
+    if (typeof outcome !== 'string') {
+      const end = this.refuse(outcome.refusal);
+      return this.facts.isFailover ? REJECTED : end;
+    }
+    this.isAdmitted = outcome === 'admitted';
+    if (outcome === 'again') this.send(group.request());
+    else if (outcome === 'alone') this.checkHistory();
+    else this.sendPsync();
+    return undefined;
+  }
+
+  private refuse(reason: string): HandshakeEnd {
+    this.log.warning(reason);
+    return { kind: 'refused', reason };
   }
 
   /** The node ID is a bulk string, so the reply has two lines. */
@@ -224,16 +265,15 @@ export class Handshake {
     const guard = this.facts.guard!;
     if (NOT_YET.test(line)) return FAILED;
     if (line.startsWith('-ERR')) guard.unsupported();
-    if (this.step === 'history' && !guard.accepts(line)) {
-      this.log.warning(LOST_DATA);
-      return { kind: 'refused', reason: LOST_DATA };
-    }
+    if (this.step === 'history' && !guard.accepts(line)) return this.refuse(LOST_DATA);
     this.sendPsync();
     return undefined;
   }
 
   private sendPsync(): void {
-    const { position, isFailover } = this.facts;
+    const { position } = this.facts;
+    // A join has already promoted the other member.
+    const isFailover = this.facts.isFailover && !this.isAdmitted;
     const { log } = this;
     this.step = 'psync';
     if (position === undefined) {
@@ -254,6 +294,7 @@ export class Handshake {
     if (full !== null) {
       const from = { id: full[1]!, offset: Number(full[2]) };
       log.notice(`Full resync from master: ${from.id}:${from.offset}`);
+      if (facts.group?.takesSnapshot(from.offset) === false) return this.refuse(OLD_SNAPSHOT);
       return { kind: 'full', from };
     }
     const partial = CONTINUE.exec(line);
@@ -272,7 +313,8 @@ export class Handshake {
   /** Falls back to SYNC, for a master that does not support PSYNC or denies it to this user. */
   private refused(line: string): HandshakeEnd {
     const { log } = this;
-    if (!line.startsWith('-')) {
+    // SYNC gives no offset, without which a member has no position.
+    if (!line.startsWith('-') || this.isAdmitted) {
       log.warning(`Unexpected reply to PSYNC from master: ${line}`);
       return FAILED;
     }

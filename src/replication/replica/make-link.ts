@@ -11,7 +11,7 @@ import type { Dial } from '../../server/network/dial.js';
 import type { Persistence } from '../../server/persistence/persistence.js';
 import type { StreamApplier } from './apply.js';
 import type { DataGuard } from './data-guard.js';
-import type { ReplicaFacts } from './handshake.js';
+import type { GroupStep, ReplicaFacts } from './handshake.js';
 import { MasterLink } from './link.js';
 import { Takeover } from './receive-load.js';
 
@@ -25,6 +25,8 @@ export interface LinkParts {
   readonly keyspace: Keyspace;
   readonly log: Log;
   readonly persistence: Persistence;
+  /** Defined for a member of a synchronous group. */
+  member(): { beginHandshake(): GroupStep; synced(): void } | undefined;
   readonly dial: Dial;
   random(): number;
   randomHex(bytes: number): string;
@@ -50,7 +52,7 @@ export function makeLink(
     ...parts,
     onReplacing() {
       applier.divergence.hasData = false;
-      applier.forgetPosition();
+      applier.losePosition();
       dropReplicas();
     },
   });
@@ -71,8 +73,12 @@ export function makeLink(
     facts: () => ({
       ...factsOf(parts, applier),
       isFailover: failover.state === 'failover-in-progress',
+      group: parts.member()?.beginHandshake(),
     }),
-    onSynced: (isFull) => guard.synced(isFull),
+    onSynced(isFull) {
+      guard.synced(isFull);
+      parts.member()?.synced();
+    },
     onAnswer: (isAccepted) => failover.answered(isAccepted),
     makeId: () => parts.randomHex(20),
     onRead,

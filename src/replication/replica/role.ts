@@ -5,6 +5,7 @@
  *               sub-replicas get the master's stream. The data is kept, so a partial resync is possible.
  *     lead      promotion: continues under a new replication ID, and keeps the old one as the secondary.
  *               Replicas are disconnected so that they learn the new ID.
+ *     standBy   a group's master without a term acts as a replica, but its clients see a master.
  *
  * A disconnected replica serves stale data unless `replica-serve-stale-data` is no. Unlike in
  * Redis, a replica that has never had data refuses reads, instead of appearing empty.
@@ -40,6 +41,7 @@ export interface RoleParts {
   dropReplicas(): void;
   /** Whether all databases are empty. */
   isEmpty(): boolean;
+  servesFetch(client: Client): boolean;
 }
 
 const LINK_DOWN =
@@ -54,6 +56,8 @@ const ENDED: ReadonlySet<BlockReason['kind']> = new Set(['keys', 'wait']);
 
 export class Role implements ReplicaGate {
   isReplica = false;
+  /** Whether it nevertheless reports the role `master`. */
+  isStandby = false;
   /** Whether this replica has been writable since its last full sync. */
   mayHaveOwnWrites = false;
   /** Whether the data set came from a master, even if it is stale or empty. */
@@ -79,13 +83,21 @@ export class Role implements ReplicaGate {
 
   /** Demotes a master to a replica. */
   follow(): void {
-    if (this.isReplica) return;
-    const { applier, log } = this.parts;
-    log.notice(
+    if (this.isReplica && !this.isStandby) return;
+    this.parts.log.notice(
       'Before turning into a replica, using my own master parameters to synthesize a cached master: ' +
         'I may be able to synchronize with the new master with just a partial transfer.',
     );
-    applier.keepPosition(0);
+    this.demote(false);
+  }
+
+  standBy(): void {
+    this.demote(true);
+  }
+
+  private demote(isStandby: boolean): void {
+    this.isStandby = isStandby;
+    if (!this.isReplica) this.parts.applier.keepPosition(0);
     this.start();
     this.markRedirected();
     this.endWaiting();
@@ -97,19 +109,19 @@ export class Role implements ReplicaGate {
     const { applier, dropReplicas, log, pauses, stream } = this.parts;
     applier.leave();
     applier.applyLeftover();
-    this.isReplica = false;
+    this.isReplica = this.isStandby = false;
     this.hasData = false;
     this.mayHaveOwnWrites = false;
     invariant(stream.isAligned, "a promoted replica's backlog ends at its offset");
     applier.forgetPosition();
     const mastersId = stream.history.id;
-    if (applier.divergence.isActive) {
+    if (applier.divergence.isActive)
       log.warning('Promoted with diverged data: every replica needs a full resynchronization.');
-      stream.history.renew();
-    } else stream.history.shift();
+    if (applier.hasLostPosition) stream.history.renew();
+    else stream.history.shift();
     invariant(
-      stream.history.id2 === (applier.divergence.isActive ? NO_ID : mastersId),
-      "a promotion keeps the master's ID as the secondary one, unless the data has diverged",
+      stream.history.id2 === (applier.hasLostPosition ? NO_ID : mastersId),
+      "a promotion keeps the master's ID as the secondary one, unless the data has left that history",
     );
     applier.divergence.end();
     dropReplicas();
@@ -143,7 +155,8 @@ export class Role implements ReplicaGate {
     const { commands, config, gate, keyspace } = this.parts;
     const servesOld = config.values['replica-serve-stale-data'];
     const lacksData = this.isReadonly && !this.hasData;
-    const isStale = this.isReplica && !this.isConnected && (!servesOld || lacksData);
+    const isStale =
+      this.isReplica && !this.isStandby && !this.isConnected && (!servesOld || lacksData);
     gate.set(ServerGate.Stale, isStale);
     commands.guard((command) => this.isReadonly && mayWrite(command));
     const isWritable = this.isReplica && !this.isReadonly;
@@ -154,7 +167,8 @@ export class Role implements ReplicaGate {
   }
 
   private markRedirected(): void {
-    const redirects = this.isReplica && !this.parts.config.values['cluster-enabled'];
+    const redirects =
+      this.isReplica && !this.isStandby && !this.parts.config.values['cluster-enabled'];
     for (const client of this.parts.clients()) {
       if (redirects && (client.flags & ClientFlag.FollowsRedirect) !== 0)
         client.gate |= ClientGate.Redirected;
@@ -195,6 +209,10 @@ export class Role implements ReplicaGate {
     if (!gate.has(ServerGate.Stale)) return undefined;
     if (!config.values['replica-serve-stale-data']) return LINK_DOWN;
     return (bits & CommandBit.Readonly) !== 0 && isEmpty() ? NO_DATA : undefined;
+  }
+
+  servesFetch(client: Client): boolean {
+    return this.parts.servesFetch(client);
   }
 
   /** `replica-ignore-maxmemory`: whether eviction is left to the master. */

@@ -13,6 +13,7 @@
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { NO_DATABASE } from '../../persistence/aof/command-buffer.js';
+import { invariant } from '../../platform/invariant.js';
 import type { Args } from '../../resp/args.js';
 import { encodedBytesMax, writeArgs } from '../../resp/encode-args.js';
 import { encodeRequest } from '../../resp/encode-request.js';
@@ -130,6 +131,7 @@ export class ReplicationStream implements PropagationSink {
 
   /** Appends a command without a SELECT. */
   request(args: Args): void {
+    invariant(!this.isRelay, ONLY_MASTERS_APPEND);
     const { backlog } = this;
     const capacity = encodedBytesMax(args);
     if (capacity > backlog.pieceBytes) {
@@ -152,6 +154,7 @@ export class ReplicationStream implements PropagationSink {
 
   /** Appends an encoded command that needs no database, such as PING or REPLCONF GETACK. */
   append(request: Uint8Array): void {
+    invariant(!this.isRelay, ONLY_MASTERS_APPEND);
     this.raw(request, 0, request.length);
   }
 
@@ -180,6 +183,8 @@ export class ReplicationStream implements PropagationSink {
   }
 }
 
+/** This includes rule 1 of a synchronous group, whose master relays until it has a term. */
+const ONLY_MASTERS_APPEND = 'a server that relays a stream appends nothing to it';
 const MULTI = encodeRequest('MULTI');
 const EXEC = encodeRequest('EXEC');
 const LINE_END = Buffer.from('\r\n');

@@ -258,7 +258,8 @@ export class RedisLibrary {
         newError('Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.'),
       );
     }
-    this.host.setReplication(targets);
+    const refusal = this.host.setReplication(targets);
+    if (refusal !== undefined) throw this.raised(newError(refusal));
     return [];
   }
 

@@ -197,6 +197,8 @@ export interface ClientApi {
 export interface BlockReason {
   /** The kind of block, which INFO and CLIENT UNBLOCK distinguish. */
   readonly kind: 'pause' | 'keys' | 'wait' | 'async' | 'script';
+  /** The command that has started, if it is to be continued. */
+  readonly command?: Command;
   /** The timeout in monotonic time; undefined for none. */
   readonly deadlineMs?: number;
   /** The memory retained for the blocked request. */

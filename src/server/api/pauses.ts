@@ -23,6 +23,8 @@ export type PausePurpose =
   | 'slow replica'
   /** `import-mode` is on, so the source of the import expires keys. */
   | 'import'
+  /** The server is the master of a synchronous group that cannot confirm anything now. */
+  | 'group'
   /** The server is a replica, so only its master expires keys. */
   | 'replica';
 

@@ -167,6 +167,8 @@ export interface MemoryReport {
   readonly residentBytes: number;
   readonly clientBytes: number;
   /** The size of the AOF buffer. */
+  /** The part of `clientBytes` that waits for a synchronous group. */
+  readonly heldBytes: number;
   readonly aofBufferBytes: number;
   /**
    * The replication backlog up to `repl-backlog-size`. `replicaBytes` is the excess held for slow

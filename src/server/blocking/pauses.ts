@@ -11,6 +11,7 @@
  *     script        eviction         the script ends; the gate handles commands meanwhile
  *     loading       eviction         the dataset is loaded; the gate handles commands meanwhile
  *     failover      writes           the failover ends or times out
+ *     group         eviction         the synchronous group serves again; the gate handles commands
  *     replica       expiry           the server is a master again
  *     import        expiry           `import-mode` is turned off
  *     slow replica  writes           a short delay has let the replica read some output

@@ -12,6 +12,12 @@ const REPLY_SHARE_MIN = 1024;
 const NO_BYTES = Buffer.alloc(0);
 const MINUS = 0x2d;
 
+/** A place in a client's output, from which it waits for a synchronous group (replication/group/held-output.ts). */
+export interface OutputMark {
+  /** A value of `ClientOutput.end`. */
+  readonly from: number;
+}
+
 export class ClientOutput {
   private segBuf: Buffer = NO_BYTES;
   private segStart = 0;
@@ -25,6 +31,8 @@ export class ClientOutput {
    * the limit checks.
    */
   peakBytes = 0;
+  /** While there is one, all output goes through the queue, which knows the first. */
+  lastMark: OutputMark | undefined = undefined;
 
   constructor(
     readonly queue: OutputQueue,
@@ -41,6 +49,16 @@ export class ClientOutput {
   /** Pending replies and messages held by this object. */
   get ownBytes(): number {
     return this.queue.bytes + this.segEnd - this.segStart;
+  }
+
+  /** What the queue's `sentBytes` will be once the present output has gone through it. */
+  get end(): number {
+    return this.queue.sentBytes + this.ownBytes;
+  }
+
+  /** The part of `ownBytes` that lies behind a mark. */
+  get heldBytes(): number {
+    return Math.max(0, this.end - this.queue.heldFrom);
   }
 
   get freshBytes(): number {

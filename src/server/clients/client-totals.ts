@@ -14,6 +14,8 @@ const ACTIVE_MS = 512;
 
 export class ClientTotals {
   memoryBytes = 0;
+  /** The part of that which is output that waits for a synchronous group. */
+  heldBytes = 0;
   active = 0;
   /** The number of clients of each I/O thread that has any. The main thread is number 0. */
   byThread: (number | undefined)[] = [];
@@ -37,11 +39,12 @@ export class ClientTotals {
   recount(): this {
     const { clients, clock } = this;
     const activeFromMs = clock.monotonicNow() - ACTIVE_MS;
-    this.memoryBytes = this.active = 0;
+    this.memoryBytes = this.heldBytes = this.active = 0;
     this.byThread = [0];
-    for (const { lastInteractionMs, memoryBytes, transport } of clients.values()) {
+    for (const { lastInteractionMs, memoryBytes, output, transport } of clients.values()) {
       const { ioThread = 0 } = transport;
       this.memoryBytes += memoryBytes;
+      this.heldBytes += output.heldBytes;
       if (lastInteractionMs > activeFromMs) this.active++;
       this.byThread[ioThread] = (this.byThread[ioThread] ?? 0) + 1;
     }

@@ -268,9 +268,10 @@ export class Client implements ClientApi {
     const { output } = this;
     const { freshBytes, queue } = output;
     const dueBytes = freshBytes + queue.bytes;
+    const isPlain = queue.bytes === 0 && output.lastMark === undefined;
     this.due = Due.Nothing;
     if (this.closed) output.clear();
-    else if (freshBytes > output.peakBytes || queue.bytes > 0 || (this.flags & CLOSING) !== 0)
+    else if (freshBytes > output.peakBytes || !isPlain || (this.flags & CLOSING) !== 0)
       this.flushSlowly(freshBytes);
     else if (freshBytes > 0) output.sendSegment();
     const sent = this.closed ? 0 : dueBytes - queue.bytes;
@@ -292,7 +293,7 @@ export class Client implements ClientApi {
       this.close(false);
       return;
     }
-    if (output.queue.bytes === 0) {
+    if (output.queue.bytes === 0 && output.lastMark === undefined) {
       if (fresh > 0) output.sendSegment();
       if (output.queue.bytes > UNLIMITED_BYTES) owner.outputGrew(this);
       // Backpressure may have been applied for one large reply that was then sent without queuing.
@@ -313,15 +314,28 @@ export class Client implements ClientApi {
   /** Called when the transport is writable again. */
   drained(): void {
     this.onDrain?.();
+    this.flushQueue();
+  }
+
+  /** Tries again to send the queued output, at the end of the turn. */
+  flushQueue(): void {
     if (this.output.queue.bytes > 0 && this.due === Due.Nothing) this.owner.flushLater(this);
   }
 
   /** Yields to other clients. New input stays in the kernel until the client's next time slice. */
   endSlice(): void {
-    if ((this.flags & ClientFlag.SliceOver) !== 0) return;
+    if (this.holdInput()) this.owner.resumeLater(this);
+  }
+
+  /**
+   * Stops running and reading the client's input. @returns whether the caller must end that, with
+   * `ClientOwner.resumeLater`. Otherwise the client already waits for its next time slice.
+   */
+  holdInput(): boolean {
+    if ((this.flags & ClientFlag.SliceOver) !== 0) return false;
     this.flags |= ClientFlag.SliceOver;
     this.transport.pauseReading();
-    this.owner.resumeLater(this);
+    return true;
   }
 
   /**

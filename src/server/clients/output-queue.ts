@@ -34,6 +34,8 @@ export class OutputQueue {
   bytes = 0;
   /** The total number of bytes sent from this queue. */
   sentBytes = DOUBLE_FIELD;
+  /** `sentBytes` may not grow beyond this, because the rest waits for a synchronous group. */
+  heldFrom = Number.POSITIVE_INFINITY;
   private chunks: Buffer[] = [];
   /** The index of the first unsent chunk, and the offset of its first unsent byte. */
   private head = 0;
@@ -73,7 +75,9 @@ export class OutputQueue {
     this.grow(size);
     if (this.block === undefined || this.blockEnd + size > this.block.length) {
       this.endBlock();
-      const neededBytes = Math.max(BLOCK_MIN_BYTES, Math.min(2 * this.bytes, BLOCK_MAX_BYTES));
+      // Every reply of a synchronous group passes through here, and most have a few bytes.
+      const minBytes = this.heldFrom === Number.POSITIVE_INFINITY ? BLOCK_MIN_BYTES : 0;
+      const neededBytes = Math.max(minBytes, Math.min(2 * this.bytes, BLOCK_MAX_BYTES));
       this.block = Buffer.allocUnsafe(Math.max(neededBytes, size));
       this.chunks.push(this.block);
     }
@@ -101,16 +105,17 @@ export class OutputQueue {
 
   /** Writes as much as the transport accepts. */
   sendTo(transport: Outlet): void {
-    while (this.bytes > 0 && transport.hasRoom) {
+    while (this.bytes > 0 && this.sentBytes < this.heldFrom && transport.hasRoom) {
+      const free = Math.min(this.bytes, this.heldFrom - this.sentBytes);
       const first = this.chunks[this.head]!;
-      const end = this.endOf(first);
+      const end = Math.min(this.endOf(first), this.headAt + free);
       const offered = end - this.headAt;
-      if (offered >= GATHER_BYTES / 2 || this.count === 1) {
+      if (offered >= GATHER_BYTES / 2 || offered === free) {
         const taken = transport.write(first, this.headAt, end) - this.headAt;
         this.drop(taken);
         if (taken < offered) return;
       } else {
-        const gathered = this.gather();
+        const gathered = Math.min(this.gather(), free);
         const taken = transport.write(GATHERED, 0, gathered);
         this.drop(taken);
         if (taken < gathered) return;

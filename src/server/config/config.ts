@@ -405,7 +405,8 @@ export class Config {
   /** The hooks to run, in the order of the pairs that trigger them. */
   private dueHooks(settings: readonly Setting[], old: Record<string, unknown>): DueHook[] {
     const due = new Map<Hook, DueHook>();
-    for (const { registered } of settings) {
+    const rank = ({ registered }: Setting) => Number(registered.directive.appliesLast === true);
+    for (const { registered } of settings.toSorted((a, b) => rank(a) - rank(b))) {
       const { primary, directive, name } = registered;
       const isSame = directive.kind.equal(old[primary], this.stored[primary]);
       if (isSame && !directive.alwaysApplies) continue;

@@ -119,6 +119,8 @@ export interface DirectiveFacts {
   readonly sensitive?: true;
   /** CONFIG SET replies -LOADING while a dataset is being loaded. */
   readonly denyWhileLoading?: true | { readonly unless: Behavior };
+  /** Its hooks run after those of the other directives in a CONFIG SET, because they cannot be undone. */
+  readonly appliesLast?: true;
   /** Hooks run even if the value is unchanged, because the file that it names may have changed. */
   readonly alwaysApplies?: true;
 }

@@ -37,6 +37,7 @@ import { readingsOf } from './line-readings.js';
 import { loadModule } from './modules.js';
 import { type DirectiveLine, optionLines, REPEATED } from './option-lines.js';
 import { loadSecrets, namesSecretFile, sentinelSecretLines } from './secret-files.js';
+import { groupConflict } from './types/group.js';
 import { wordsOf } from './types/list.js';
 
 /** The sources to read. Paths are absolute. */
@@ -433,6 +434,9 @@ class ConfigReader {
         directive: 'replicaof',
       });
     }
+    const conflict = groupConflict(values);
+    if (conflict !== undefined)
+      throw new ConfigError('CONFLICT', conflict, { directive: 'synchronous-group' });
     if (!values['cluster-enabled']) return;
     if (values['cluster-databases'] === 1 && values.databases > 1) {
       this.extras.warnings.push(

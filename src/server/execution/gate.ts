@@ -59,6 +59,8 @@ export const ServerGate = {
   ClusterChecked: 1 << 17,
   /** The keys of a flush are still being freed, and large writes wait for that (memory-limit.ts). */
   FreeingFlush: 1 << 18,
+  /** The server is the master of a synchronous group (replication/group/data-commands.ts). */
+  Grouped: 1 << 19,
 } as const;
 
 /** The ServerGate bits that are currently set. */
@@ -89,6 +91,8 @@ export interface GateParts {
   readonly scripts: ScriptGate;
   readonly pauses: PauseGate;
   readonly replica: ReplicaGate;
+  /** Defined while ServerGate.Grouped is set. */
+  readonly group: GroupGate | undefined;
   /** Whether subscribing fails above `maxmemory`, as in Redis 8. */
   limitsSubscriptions(): boolean;
   /** Whether queuing any command in a transaction does, as in an emulated Redis before 7.4. */
@@ -113,6 +117,16 @@ export interface ReplicaGate {
    * @returns the error for a command with these bits, or undefined if it may run
    */
   staleRefusal(bits: number): string | undefined;
+  /** Whether the client is the master of this replica's synchronous group, and needs its data. */
+  servesFetch(client: Client): boolean;
+}
+
+/** Consulted while ServerGate.Grouped is set. */
+export interface GroupGate {
+  /** Takes the place of a replica's READONLY error. */
+  refusal(client: Client, command: Command): string | undefined;
+  /** The last check. After 'run', the client's output may be held. */
+  admit(client: Client, command: Command, args: Args): 'run' | 'postponed' | { error: string };
 }
 
 /** Consulted while ServerGate.Paused is set. */
@@ -250,7 +264,8 @@ export function passGate(
   if ((gate & ServerGate.FewReplicas) !== 0) {
     if (!checkReplicas(command, bits, reply)) return 'rejected';
   }
-  if (!checkWritable(parts, command, bits, reply)) return 'rejected';
+  const group = (gate & ServerGate.Grouped) === 0 ? undefined : parts.group;
+  if (!checkWritable(parts, group, client, command, bits, reply)) return 'rejected';
   if (!checkSubscribed(client, command, reply)) return 'rejected';
   if ((gate & ServerGate.Stale) !== 0) {
     if (!checkStale(parts, client, command, bits, reply)) return 'rejected';
@@ -270,7 +285,9 @@ export function passGate(
   if ((gate & ServerGate.Paused) !== 0 && !isReplica && parts.pauses.holds(bits)) {
     return 'postponed';
   }
-  return 'run';
+  const verdict = group?.admit(client, command, args) ?? 'run';
+  if (typeof verdict === 'string') return verdict;
+  return reject(parts, client, command, args, verdict.error, reply);
 }
 
 /** Writes an error that an emulated server may word differently. */
@@ -397,16 +414,20 @@ function checkReplicas(command: Command, bits: number, reply: ReplyWriter): bool
   return false;
 }
 
-/** A read-only replica accepts writes only from its master. */
+/** A read-only replica accepts writes only from its master. A group's master without a term postpones them. */
 function checkWritable(
   { replica }: GateParts,
+  group: GroupGate | undefined,
+  client: Client,
   command: Command,
   bits: number,
   reply: ReplyWriter,
 ): boolean {
-  if ((bits & CommandBit.Write) === 0 || !replica.isReadonly) return true;
-  reply.error(refusal(command, READ_ONLY));
-  return false;
+  let error = group?.refusal(client, command);
+  if (group === undefined && (bits & CommandBit.Write) !== 0 && replica.isReadonly)
+    error = READ_ONLY;
+  if (error !== undefined) reply.error(refusal(command, error));
+  return error === undefined;
 }
 
 /** A replica may have no data yet, or data too stale to serve. */
@@ -419,7 +440,7 @@ function checkStale(
 ): boolean {
   if (hasThroughout(client, command, CommandBit.Stale, bits)) return true;
   const error = replica.staleRefusal(bits);
-  if (error === undefined) return true;
+  if (error === undefined || replica.servesFetch(client)) return true;
   reply.error(refusal(command, error));
   return false;
 }

@@ -27,6 +27,8 @@ export class Pushes {
   private waiting: Buffer[] = [];
   /** The deferred pushes of a client whose script is suspended. */
   private held: Buffer[] = [];
+  /** Set on the master of a synchronous group. */
+  beforePush: ((client: Client) => void) | undefined = undefined;
 
   constructor(private readonly reply: ReplyWriter) {}
 
@@ -46,6 +48,7 @@ export class Pushes {
 
   /** Like `push`, for buf[start..end). The bytes must stay unchanged until the end of the turn. */
   pushBytes(client: Client, buf: Buffer, start: number, end: number): void {
+    this.beforePush?.(client);
     if (client !== this.client) client.deliver(buf, start, end);
     else if (this.isReplying) this.waiting.push(buf.subarray(start, end));
     else this.reply.raw(buf, start, end - start);

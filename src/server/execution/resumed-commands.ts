@@ -43,6 +43,9 @@ export interface ResumedCommandsParts {
 }
 
 export class ResumedCommands {
+  /** Set on the master of a synchronous group. */
+  beforeResume: ((client: Client, command: RegisteredCommand) => void) | undefined = undefined;
+
   constructor(private readonly parts: ResumedCommandsParts) {}
 
   /**
@@ -78,6 +81,7 @@ export class ResumedCommands {
    */
   resume({ client, command, request }: ResumedCommand, now: number, work: () => void): void {
     const { call, processor, pushes, reply } = this.parts;
+    this.beforeResume?.(client, command);
     call.nested(() => {
       call.client = client;
       call.now = now;

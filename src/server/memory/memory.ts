@@ -75,7 +75,8 @@ export class MemoryTracker implements MemoryApi {
 
   /**
    * The last computed total of client buffers and scripts, which eviction adds to the meter. The
-   * AOF buffer and the output of slow replicas are excluded, because evicting would make them grow.
+   * AOF buffer, the output of slow replicas and the output that waits for a synchronous group are
+   * excluded, because evicting would make them grow.
    */
   recentClientBytes(): number {
     return this.sampledBytes;
@@ -103,7 +104,7 @@ export class MemoryTracker implements MemoryApi {
   sample(clientBytes = this.clients()): void {
     this.sampledBytes = this.bytesToSample(clientBytes);
     const { backlog, aofBufferBytes } = this.overheads;
-    const waiting = aofBufferBytes() + backlog.excessBytes;
+    const waiting = aofBufferBytes() + backlog.excessBytes + this.registry.totals.heldBytes;
     const used = this.keyspace.meter.usedBytes + this.sampledBytes + waiting;
     if (used <= this.peakBytes) return;
     this.peakBytes = used;
@@ -176,6 +177,7 @@ export class MemoryTracker implements MemoryApi {
       startupBytes,
       residentBytes: this.recentResident(),
       clientBytes,
+      heldBytes: this.registry.totals.heldBytes,
       aofBufferBytes: waiting,
       backlogBytes,
       replicaBytes,
@@ -197,7 +199,8 @@ export class MemoryTracker implements MemoryApi {
   private bytesToSample(clientBytes: number): number {
     const { backlog, functionBytes, scriptBytes, tableBytes } = this.overheads;
     const backlogBytes = backlog.memoryBytes - backlog.excessBytes;
-    return clientBytes + scriptBytes() + functionBytes() + tableBytes() + backlogBytes;
+    const ownBytes = clientBytes - this.registry.totals.heldBytes;
+    return ownBytes + scriptBytes() + functionBytes() + tableBytes() + backlogBytes;
   }
 
   /** The table overhead of each non-empty database. */

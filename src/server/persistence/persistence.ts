@@ -13,6 +13,7 @@ import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { ModuleLoaders } from '../../keyspace/module/module-value.js';
 import type { Disk } from '../../persistence/disk.js';
 import type { Occasion } from '../../persistence/generations.js';
+import type { GroupRecord } from '../../persistence/group-record.js';
 import type { HolderAddress } from '../../persistence/lock-holder.js';
 import type { WorkerLauncher } from '../../persistence/snapshot/worker-process.js';
 import { onDemand } from '../../platform/on-demand.js';
@@ -54,6 +55,7 @@ import { keepPreviousFiles } from './previous-files.js';
 import { dialectAuxFields } from './rdb/dialect.js';
 import { FinalSave } from './rdb/final-save.js';
 import { RdbSaves } from './rdb/saves.js';
+import { withoutPosition } from './rdb/settings.js';
 import { Snapshots } from './snapshots.js';
 
 /** The part of scripting that persistence needs. */
@@ -97,6 +99,7 @@ export interface PersistenceParts {
   history: DataLoaderParts['history'];
   /** See RdbSettingsParts. */
   position(): StreamPosition | undefined;
+  groupRecord(): GroupRecord | undefined;
   /** The position for the AOF: see AppendOnlyParts. */
   exactPosition(): StreamPosition | undefined;
   /** Memory in use, in bytes. `sampleMemory` updates the memory statistics. */
@@ -261,7 +264,7 @@ export class Persistence implements PersistenceApi {
     this.usedBackup ??= new (onDemand(Backup))({
       ...this.parts,
       // Omit the replication position: the incr file continues past it.
-      base: new AofBase({ ...this.baseParts(), position: () => undefined }),
+      base: new AofBase(withoutPosition(this.baseParts())),
       lastAofFile: () => this.appendOnly.file.folder.lastFile,
     });
     return this.usedBackup;
@@ -340,7 +343,8 @@ export class Persistence implements PersistenceApi {
     const functions = () => scripts().functions.codes();
     const moduleData = () => this.moduleKeep.all;
     const dialectFields = () => dialectAuxFields(this.jsonDialect, this.isJsonDialectProven);
-    const saved = { dialectFields, functions, moduleData, position, usedBytes };
+    const { groupRecord } = this.parts;
+    const saved = { dialectFields, functions, groupRecord, moduleData, position, usedBytes };
     return { clock, config, disk, keyspace, log, snapshots, ...saved };
   }
 
@@ -358,8 +362,10 @@ export class Persistence implements PersistenceApi {
       saveBase: (path, format, like) => base.save(path, format, like),
       needsRdb: () =>
         !this.moduleKeep.isEmpty ||
+        this.parts.groupRecord() !== undefined ||
         this.parts.keyspace.databases.some((db) => db.hasHadModuleValues && db.size > 0),
       position: () => this.parts.exactPosition(),
+      groupRecord: this.parts.groupRecord,
       timesWrites: () => latency.threshold > 0,
       onLatency: (event, micros) => latency.add(event, micros / 1000),
       sleep,

@@ -366,8 +366,8 @@ class WatchedHost implements ScriptHost {
     return refusal;
   }
 
-  setReplication(targets: number): void {
-    this.inner.setReplication(targets);
+  setReplication(targets: number): string | undefined {
+    return this.inner.setReplication(targets);
   }
 
   mayRun(): boolean | string {

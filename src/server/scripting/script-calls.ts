@@ -28,7 +28,7 @@ import { ClientFlag, ClientGate } from '../api/client.js';
 import { CommandBit, fitsArity, MAY_CHANGE } from '../api/command-table.js';
 import type { EmulationApi } from '../api/emulation.js';
 import type { Log } from '../api/log.js';
-import type { PropagationApi } from '../api/propagation.js';
+import { PropagateTo, type PropagationApi } from '../api/propagation.js';
 import type { Client } from '../clients/client.js';
 import type { CommandTable, RegisteredCommand } from '../command-table/command-table.js';
 import type { NestedCommands } from '../execution/nested-commands.js';
@@ -44,6 +44,7 @@ export const SCRIPT_ERRORS = {
 const CHECK_OF_NO_COMMAND = 'Invalid command passed to redis.acl_check_cmd()';
 const CHECK_OF_WRONG_ARITY = 'Wrong number of args for redis.acl_check_cmd()';
 const READ_ONLY = 'Write commands are not allowed from read-only scripts.';
+const ONLY_REPL_ALL = 'A member of a synchronous group allows only redis.REPL_ALL.';
 const STALE = 'Can not execute the command on a stale replica';
 
 /** Capacity of the cache of command names as scripts spell them (`GET`, `get`). */
@@ -63,6 +64,8 @@ export interface ScriptCallsParts {
   readonly slots: ScriptSlots | undefined;
   /** Whether `mayRun` rejects a wrong number of arguments, as in Redis 8. */
   checksArity(): boolean;
+  /** Whether the server has `synchronous-group`. */
+  isInGroup(): boolean;
   /** Monotonic microseconds. */
   micros(): number;
   readonly propagation: PropagationApi;
@@ -179,8 +182,10 @@ export class ScriptCalls implements ScriptHost {
     return acl.mayRun(this.client, command, args);
   }
 
-  setReplication(targets: number): void {
+  setReplication(targets: number): string | undefined {
+    if (targets !== PropagateTo.All && this.parts.isInGroup()) return ONLY_REPL_ALL;
     this.parts.propagation.restrict(targets);
+    return undefined;
   }
 
   log(level: number, text: string): void {

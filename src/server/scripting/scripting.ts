@@ -180,6 +180,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
       refusals: parts.refusals,
       slots: parts.slots,
       checksArity: () => config.follows.luaAclArity,
+      isInGroup: () => config.values['synchronous-group'] !== null,
       propagation: parts.propagation,
       micros: () => clock.micros(),
     });

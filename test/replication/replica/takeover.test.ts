@@ -161,6 +161,17 @@ describe.each(['disabled', 'swapdb'] as const)('with repl-diskless-load %s', (wa
   });
 });
 
+test('after a failed load, a promotion lets no replica continue the lost history', async () => {
+  await start();
+  await send(dataOf('first'));
+  master.hangUp();
+  await until(() => role() !== 'connected');
+  await master.shakeHands();
+  await send(dataOf('second').subarray(0, -12), OTHER_ID);
+  expect(await rig.ask(client, 'REPLICAOF NO ONE', 'DBSIZE')).toBe('+OK :0');
+  expect(rig.info('replication', 'master_replid2')).toBe('0'.repeat(40));
+});
+
 test('a save of the old dataset never overwrites the RDB file from the master', async () => {
   await start();
   const { dataLoading, rdbSaves } = rig.server.persistence;

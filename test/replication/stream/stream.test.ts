@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { History } from '../../../src/replication/history.js';
 import { Backlog } from '../../../src/replication/stream/backlog.js';
 import { ReplicationStream } from '../../../src/replication/stream/stream.js';
+import { Args } from '../../../src/resp/args.js';
 import { PropagateTo } from '../../../src/server/api/propagation.js';
 import { type RigClient, WaitingRig } from '../../support/waiting-rig.js';
 
@@ -54,7 +55,10 @@ test("a relayed stream holds only the master's bytes, and no local writes", asyn
   stream.setRelay(true);
   stream.open();
   await rig.ask(client, 'SET own 1');
-  stream.append(Buffer.from('*1\r\n$4\r\nPING\r\n'));
+  const ping = Buffer.from('*1\r\n$4\r\nPING\r\n');
+  stream.raw(ping, 0, ping.length);
+  expect(() => stream.append(ping)).toThrow('appends nothing');
+  expect(() => stream.request(Args.from(['PING']))).toThrow('appends nothing');
   expect(words()).toBe('|PING ');
 });
 

@@ -29,11 +29,12 @@ function rig() {
 }
 
 describe('an output queue', () => {
-  test('sends every byte once and in order, even with partial writes', () => {
+  test('sends every byte once and in order, even with partial writes and held output', () => {
     const step = fc.oneof(
       fc.record({ add: fc.integer({ min: 0, max: 200 }) }),
       fc.record({ add: fc.integer({ min: 3000, max: 70_000 }) }),
       fc.record({ room: fc.integer({ min: 1, max: 100_000 }) }),
+      fc.record({ free: fc.oneof(fc.nat(300), fc.nat(100_000), fc.constant(Infinity)) }),
     );
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
@@ -45,16 +46,19 @@ describe('an output queue', () => {
             const chunk = Buffer.alloc(one.add, fill++);
             sent.push(chunk);
             queue.add(chunk);
-          } else {
+          } else if ('free' in one) queue.heldFrom = queue.sentBytes + one.free;
+          else {
+            const { bytes, heldFrom, sentBytes } = queue;
             taker.room = one.room;
             queue.sendTo(taker as unknown as Transport);
+            expect(queue.sentBytes).toBe(Math.min(heldFrom, sentBytes + Math.min(bytes, one.room)));
           }
           const waits = Buffer.concat(sent).length - Buffer.concat(taker.got).length;
           expect(queue.bytes).toBe(waits);
           expect(budget.used).toBe(waits);
           expect(queue.count > 0).toBe(waits > 0);
         }
-        taker.room = Number.MAX_SAFE_INTEGER;
+        taker.room = queue.heldFrom = Number.MAX_SAFE_INTEGER;
         queue.sendTo(taker as unknown as Transport);
         expect(Buffer.concat(taker.got).equals(Buffer.concat(sent))).toBe(true);
       }),

@@ -57,6 +57,8 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   backupdirname: 'of Redis 8.10',
   'backup-sealed-ttl': 'of Redis 8.10',
   'replica-refuse-empty-master': 'a master that has lost its data takes those of its replicas, too',
+  'synchronous-group': 'a failover loses acknowledged writes',
+  'synchronous-timeout': 'how long a client waits for that group',
   'keep-previous-files': 'a flush or a full sync destroys the last good files',
   'value-compression': 'more keys in the same memory',
   'value-compression-idle-time': 'belongs to value-compression',

@@ -36,7 +36,7 @@ function makeScene() {
     scripts: { isSuspended: true, isAnswering: true, busyError: 'BUSY script', bitsOf: () => 0 },
     pauses: { holds: () => true },
     limitsQueuing: () => false,
-    replica: { isReadonly: false, staleRefusal: () => 'MASTERDOWN old' },
+    replica: { isReadonly: false, staleRefusal: () => 'MASTERDOWN old', servesFetch: () => false },
   } satisfies GateParts;
   return { bits: 0, client, parts };
 }

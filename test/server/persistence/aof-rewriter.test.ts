@@ -73,6 +73,7 @@ function make(directives: DirectiveOptions = {}): void {
   appendOnly = new AppendOnly({
     address: () => ({ host: '', port: 0 }),
     position: () => undefined,
+    groupRecord: () => undefined,
     clock,
     config,
     files: disk,

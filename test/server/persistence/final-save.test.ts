@@ -44,6 +44,7 @@ function newSave(delayUs = 0): FinalSave {
     moduleData: () => [],
     dialectFields: () => [],
     position: () => undefined,
+    groupRecord: () => undefined,
     usedBytes: () => 0,
     onSaved() {},
   });

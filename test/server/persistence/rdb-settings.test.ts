@@ -17,7 +17,10 @@ const parts = {
 };
 
 function replicationNotes(isAofBase: boolean, at?: typeof position) {
-  const { auxFields } = rdbSettings({ ...parts, position: () => at }, isAofBase);
+  const { auxFields } = rdbSettings(
+    { ...parts, position: () => at, groupRecord: () => undefined },
+    isAofBase,
+  );
   return Object.fromEntries(auxFields.filter(([name]) => name.startsWith('repl-')));
 }
 

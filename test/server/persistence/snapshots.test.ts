@@ -47,7 +47,14 @@ describe('The keyspace walk of a snapshot', () => {
       moduleData: () => [],
       dialectFields: () => [],
     };
-    const parts = { clock, config, ...lists, position: () => undefined, usedBytes: () => 0 };
+    const parts = {
+      clock,
+      config,
+      ...lists,
+      position: () => undefined,
+      groupRecord: () => undefined,
+      usedBytes: () => 0,
+    };
     const format = rdbFormat(parts, false);
     const names = { directory: '', temporary: ['temp-', '.rdb'] as const, name: 'dump.rdb' };
     const request = { kind: 'rdb' as const, format, compresses: false, syncs: false, ...names };

@@ -21,7 +21,7 @@ import {
   debugQuicklist,
   quicklistFacts,
 } from '../../list/debug.js';
-import { debugChangeId, debugReplicate } from '../../replication/debug.js';
+import { debugChangeId, debugReplicate, refuseInGroup } from '../../replication/debug.js';
 import { requireAllowed } from '../protected-action.js';
 import { datasetDigest, valueDigest } from './digest-commands.js';
 import { DEBUG_HELP } from './help.js';
@@ -175,6 +175,7 @@ function reload(call: Call): void {
     else if (args.is(i, 'NOSAVE')) saves = false;
     else throw RELOAD_OPTIONS;
   }
+  refuseInGroup(call);
   if (saves && !server.persistence.save()) throw RELOAD_SAVE_FAILED;
   if (flushes) empty(call);
   server.appendOnly.forgetPosition();
@@ -185,6 +186,7 @@ function reload(call: Call): void {
 /** Deletes all keys and loads the AOF. */
 function loadAof(call: Call): void {
   const { loading } = call.server;
+  refuseInGroup(call);
   loading.flushAof();
   empty(call);
   call.server.appendOnly.forgetPosition();

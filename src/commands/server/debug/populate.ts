@@ -5,10 +5,12 @@ import { Kind } from '../../../keyspace/kinds.js';
 import type { Args } from '../../../resp/args.js';
 import { MUST_BE_POSITIVE } from '../../../resp/errors.js';
 import type { Call } from '../../../server/api/call.js';
+import { refuseInGroup } from '../../replication/debug.js';
 import { checkStringFits } from '../../string/length-limit.js';
 
 /** `DEBUG POPULATE <count> [<prefix>] [<size>]`: keys that exist stay as they are. */
 export function populate(call: Call): void {
+  refuseInGroup(call);
   call.server.appendOnly.forgetPosition();
   const { args, db, keyspace } = call;
   const count = positive(args, 2);

@@ -1,5 +1,6 @@
 /** The replication interface for commands. */
 
+import type { GroupRecord } from '../../../persistence/group-record.js';
 import type { Args } from '../../../resp/args.js';
 import type { MasterAddress } from '../../config/types/list.js';
 import type { ClientApi } from '../client.js';
@@ -27,6 +28,8 @@ export interface StreamPosition {
 export interface LoadedHistory {
   /** What is loaded: the AOF, or an RDB file whose save began at this Unix time, if it says so. */
   source: 'aof' | { readonly rdbMs: number } | undefined;
+  /** The last record of a synchronous group in the files. */
+  group: GroupRecord | undefined;
   /** Whether expired keys are loaded. A replica keeps them until its master deletes them. */
   readonly keepsExpired: boolean;
   /** Reports the position of the loaded data, not counting the keys reported to `lacks`. */
@@ -43,6 +46,8 @@ export type LinkState = 'connect' | 'connecting' | 'handshake' | 'sync' | 'conne
 export interface ReplicationApi {
   /** Whether this server is a replica. */
   readonly isReplica: boolean;
+  /** Whether it may not change its data: it is a replica, or a group's master without a term. */
+  readonly isPassive: boolean;
   readonly replicas: ReplicasApi;
   readonly waits: AckWaitsApi;
   readonly failover: FailoverApi;
@@ -50,6 +55,9 @@ export interface ReplicationApi {
   tellReplicas(request: Args): void;
   /** REPLCONF check-history. @returns the status reply */
   checkHistory(client: ClientApi, text: string): string;
+  /** REPLCONF group-join, which replies later, and REPLCONF group-fetch. @throws ReplyError */
+  joinGroup(client: ClientApi, text: string): void;
+  allowFetch(client: ClientApi, text: string): void;
   /** DEBUG CHANGE-REPL-ID: generates a new replication ID. */
   changeId(): void;
   /** This server's master; undefined if it is not a replica. */

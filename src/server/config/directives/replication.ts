@@ -1,5 +1,6 @@
 /** Replication directives: the master's address, full and partial sync, and the behavior of replicas. */
 import { INT_MAX, LONG_MAX } from '../c-numbers.js';
+import { groupSeat } from '../types/group.js';
 import { masterAddress } from '../types/list.js';
 import {
   integer,
@@ -141,6 +142,20 @@ export const replicationDirectives = {
     about:
       'The maximum seconds since its last acknowledgment for a replica to count toward ' +
       'min-replicas-to-write.',
+  }),
+  'synchronous-group': groupSeat({
+    about:
+      'Makes the server a member of a group whose master replies only after another member has the ' +
+      "data. The arguments are the group's name, this member's seat, and the number of members, " +
+      'which is 3 or 2.',
+    hidden: true,
+    denyWhileLoading: true,
+    appliesLast: true,
+  }),
+  'synchronous-timeout': integer({ min: 1, max: INT_MAX }, 5000, {
+    unit: 'milliseconds',
+    about: 'Milliseconds that a client of a synchronous group waits for another member.',
+    hidden: true,
   }),
   'replica-announce-ip': optionalText({
     alias: 'slave-announce-ip',

@@ -29,6 +29,7 @@ import {
   type AofWriterParts,
 } from '../../../persistence/aof/writer.js';
 import type { Disk } from '../../../persistence/disk.js';
+import type { GroupRecord } from '../../../persistence/group-record.js';
 import type { Args } from '../../../resp/args.js';
 import type { Clock } from '../../api/clock.js';
 import type { Config } from '../../api/config.js';
@@ -55,11 +56,13 @@ export interface AppendOnlyParts {
   readonly propagation: Propagation;
   /** The replication ID and offset, if they are known to describe the data set. */
   position(): StreamPosition | undefined;
+  /** The position in a synchronous group, if there is one. */
+  groupRecord(): GroupRecord | undefined;
   /** Whether a snapshot of any kind is running. */
   isSaving(): boolean;
   /** Writes a base file, blocking the server. @returns whether that succeeded */
   saveBase(path: string, format: BaseFormat, like?: string): boolean;
-  /** Whether the data set has module data, which needs an RDB base file. */
+  /** Whether the data set has module data or a group's record, which need an RDB base file. */
   needsRdb(): boolean;
   /** Whether the latency monitor is enabled. `onLatency` receives its samples. */
   timesWrites(): boolean;
@@ -194,10 +197,11 @@ export class AppendOnlyFile implements PropagationSink {
    * Called at the end of a turn: writes the buffer, and fsyncs as the policy requires.
    * @returns a sequence number: clients with a greater `lastWrite` must not get their replies yet.
    *   Infinity if all may.
+   * @param isPeriodic see `recordPosition`
    */
-  flush(): number {
+  flush(isPeriodic = false): number {
     if (this.isDoomed) return this.writtenSequence;
-    this.recordPosition();
+    this.recordPosition(isPeriodic);
     const { writer } = this;
     // Checking the lock may read its file, which a turn without writes must not wait for.
     const writes =
@@ -215,8 +219,14 @@ export class AppendOnlyFile implements PropagationSink {
     return this.parts.locks.areHeld && !this.isDoomed;
   }
 
-  /** Records the replication position, so that a restart can do a partial resync. */
-  private recordPosition(): void {
+  /**
+   * Records the replication position, so that a restart can do a partial resync.
+   * @param isPeriodic whether a member of a group records an offset that only PINGs have moved. Each read
+   *   has one, and must not cost a write.
+   */
+  private recordPosition(isPeriodic: boolean): void {
+    const group = this.parts.groupRecord();
+    if (group !== undefined && !this.writer.recordGroup(group, isPeriodic)) return;
     this.writer.recordPosition(this.parts.position(), this.checksums.earlierFiles);
   }
 
@@ -245,7 +255,7 @@ export class AppendOnlyFile implements PropagationSink {
       this.resume();
     if (this.state === 'off' || this.isDoomed) return;
     if (writer.isPostponed || isSecond) {
-      this.flush();
+      this.flush(isSecond);
       this.parts.onProgress();
     }
     this.checksums.cron(this);
@@ -258,7 +268,7 @@ export class AppendOnlyFile implements PropagationSink {
     if ((!this.writer.isOpen && this.failure === undefined) || !this.mayWrite) return true;
     this.parts.log.notice('Calling fsync() on the AOF file.');
     this.parts.propagation.propagatePending();
-    this.recordPosition();
+    this.recordPosition(true);
     this.closeWriter();
     if (this.failure === undefined) {
       this.writtenSequence = this.parts.propagation.sequence;

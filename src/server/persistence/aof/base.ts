@@ -19,7 +19,7 @@ import type { BaseJob, BaseOutcome, BaseWriter } from './rewriter.js';
 
 const NOT_AS_COMMANDS =
   'Writing the AOF base as RDB although aof-use-rdb-preamble is no: commands cannot represent ' +
-  'the data of unknown modules.';
+  'the data of unknown modules, or a position in a synchronous group.';
 
 export interface AofBaseParts extends RdbSettingsParts {
   readonly disk: Disk;

@@ -16,6 +16,7 @@ import type { ManifestStore } from '../../../persistence/aof/manifest-store.js';
 import type { AofReader } from '../../../persistence/aof/reader.js';
 import { SUMS_SUFFIX } from '../../../persistence/aof/sums-file.js';
 import type { Disk } from '../../../persistence/disk.js';
+import { asDiverged, type GroupRecord } from '../../../persistence/group-record.js';
 import { Args } from '../../../resp/args.js';
 import type { Call } from '../../api/call.js';
 import { ClientFlag } from '../../api/client.js';
@@ -120,6 +121,12 @@ export class AofSource implements LoadSource {
   /** The replication ID and offset recorded at the end of the AOF, if they describe the loaded data. */
   get position(): StreamPosition | undefined {
     return this.isExact ? this.load.positions.position : undefined;
+  }
+
+  /** The last record of a synchronous group, from the incr files or else the base file. */
+  get group(): GroupRecord | undefined {
+    const record = this.load.positions.group ?? this.intake?.group;
+    return this.isExact ? record : asDiverged(record);
   }
 
   /** The digests of the files. They are exact if loading them is certain to give the same data again. */

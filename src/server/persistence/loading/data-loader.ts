@@ -168,6 +168,7 @@ export class DataLoader implements LoadingApi {
     if (outcome === undefined || outcome.kind === 'failed') return outcome;
     this.parts.countChanges(source.changes);
     this.warning = source.writers.warning;
+    this.parts.history().group = source.group;
     if (source.position !== undefined) this.parts.history().isAt(source.position);
     const seconds = (rdb.clock.micros() - began) / 1e6;
     rdb.log.notice(`DB loaded from append only file: ${seconds.toFixed(3)} seconds`);

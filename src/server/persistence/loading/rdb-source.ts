@@ -8,6 +8,12 @@ import type { Keyspace } from '../../../keyspace/keyspace.js';
 import type { ModuleLoaders } from '../../../keyspace/module/module-value.js';
 import { AofError } from '../../../persistence/aof/aof-error.js';
 import type { Disk } from '../../../persistence/disk.js';
+import {
+  asDiverged,
+  GROUP_AUX_FIELD,
+  type GroupRecord,
+  parseGroupRecord,
+} from '../../../persistence/group-record.js';
 import type { RdbFault } from '../../../persistence/rdb/fault.js';
 import type { ModuleData } from '../../../persistence/rdb/module-data.js';
 import { RdbReader, type RdbReaderOptions } from '../../../persistence/rdb/reader.js';
@@ -77,6 +83,7 @@ export class RdbIntake {
   usedMemory = 0;
   /** The replication position from the AUX fields. The ID is empty if there is none. */
   position: StreamPosition = { id: '', offset: 0, db: 0 };
+  group: GroupRecord | undefined = undefined;
   /** Whether `rdb-repair-streams` has changed the data. */
   isRepaired = false;
   private empty = 0;
@@ -134,6 +141,9 @@ export class RdbIntake {
     if (isRedisDialect(this.dialects.writer)) this.parts.newerRedis.loaded(this.version);
     this.parts.moduleKeep.add(this.moduleData);
     this.parts.onDialect(this.dialects.dialect(false), this.dialects.isProven);
+    const { history } = this.options;
+    if (history !== undefined)
+      history.group = this.isRepaired ? asDiverged(this.group) : this.group;
     this.reportPosition();
   }
 
@@ -208,6 +218,8 @@ export class RdbIntake {
       this.position = { ...this.position, offset: number };
     } else if (name === 'repl-stream-db') {
       this.position = { ...this.position, db: number };
+    } else if (name === GROUP_AUX_FIELD) {
+      this.group = parseGroupRecord(value);
     } else if (!QUIET_AUX_FIELDS.has(name)) {
       log.debug(`Unrecognized RDB AUX field: '${name}'`);
     }

@@ -18,6 +18,7 @@ import {
   rdbSettings,
   replicaRdb,
   type SyncEncoding,
+  withoutPosition,
 } from './settings.js';
 
 /** Minimum delay before a save point retries a failed save. */
@@ -88,14 +89,14 @@ export class RdbSaves {
   }
 
   /** SAVE: blocks the server. @returns whether it succeeded */
-  save(): boolean {
+  save(settings: RdbSettingsParts = this.parts): boolean {
     const { config, disk, keyspace, log } = this.parts;
     const { values } = config;
     this.saves++;
     config.fileGuard?.beforeWrite('dbfilename');
     const path = join(values.dir, values.dbfilename);
     try {
-      saveRdbFile(disk, path, keyspace, rdbSettings(this.parts, false));
+      saveRdbFile(disk, path, keyspace, rdbSettings(settings, false));
     } catch (error) {
       if (!(error instanceof SaveError)) throw error;
       const { step, temporary, why } = error;
@@ -163,7 +164,10 @@ export class RdbSaves {
    */
   flushed(): void {
     this.kill();
-    if (this.parts.config.values.save.length > 0) this.save();
+    const { parts } = this;
+    if (parts.config.values.save.length === 0) return;
+    // The FLUSHALL is not in the replication stream yet, so no position in a group describes this data.
+    this.save(parts.groupRecord() === undefined ? parts : withoutPosition(parts));
   }
 
   /** Called by the cron: starts scheduled saves, and checks the save points. */

@@ -4,6 +4,11 @@
  */
 import { counterDecayMinutes, isIdlePolicy, isLfuPolicy } from '../../../keyspace/access-clock.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
+import {
+  formatGroupRecord,
+  GROUP_AUX_FIELD,
+  type GroupRecord,
+} from '../../../persistence/group-record.js';
 import { UsageField } from '../../../persistence/rdb/entry-encoder.js';
 import { RdbVersion } from '../../../persistence/rdb/format.js';
 import type { ModuleData } from '../../../persistence/rdb/module-data.js';
@@ -36,6 +41,8 @@ export interface RdbSettingsParts {
   moduleData(): readonly ModuleData[];
   /** The replication ID and offset of the data set, if it has valid ones. */
   position(): StreamPosition | undefined;
+  /** Its position in a synchronous group, if it has one. */
+  groupRecord(): GroupRecord | undefined;
 }
 
 /** What the replicas of a full sync read. */
@@ -62,6 +69,11 @@ export function rdbSettings(parts: RdbSettingsParts, isAofBase: boolean): SaveSe
   if (version < RdbVersion.SetListpacks && version < streamsVersion(keyspace.databases))
     log.warning(`${streamLossText(version)}. To save them, set rdb-version auto.`);
   return settingsOf(parts, version, isAofBase);
+}
+
+/** For a file that must not say where its data is in the replication stream. */
+export function withoutPosition<Parts extends RdbSettingsParts>(parts: Parts): Parts {
+  return { ...parts, position: () => undefined, groupRecord: () => undefined };
 }
 
 /** The format for a disk-based full sync. Must be called at the cut. */
@@ -95,6 +107,7 @@ function settingsOf(
       ['ctime', String(Math.floor(clock.now() / 1000))],
       ['used-mem', String(usedBytes())],
       ...(isAofBase ? [] : positionAuxFields(parts.position())),
+      ...groupAuxFields(parts.groupRecord()),
       ...parts.dialectFields(),
       ['aof-base', isAofBase ? '1' : '0'],
     ],
@@ -127,6 +140,10 @@ function positionAuxFields(position: StreamPosition | undefined): [string, strin
     ['repl-id', position.id],
     ['repl-offset', String(position.offset)],
   ];
+}
+
+function groupAuxFields(record: GroupRecord | undefined): [string, string][] {
+  return record === undefined ? [] : [[GROUP_AUX_FIELD, formatGroupRecord(record)]];
 }
 
 function usageField(policy: string): number {

@@ -1,0 +1,242 @@
+/**
+ * The time in which a member reports the role `master`: connects the rules (state/leader.ts) to the server.
+ *
+ * Rule 1: without a term, the server acts as a replica without a link (`Role.standBy`). It then expires
+ * and evicts nothing, keeps its replication ID, and the stream refuses whatever would be appended.
+ */
+import { encodeRequest } from '../../resp/encode-request.js';
+import { ClientFlag } from '../../server/api/client.js';
+import { Trait } from '../../server/api/traits.js';
+import type { Client } from '../../server/clients/client.js';
+import type { GroupSeat } from '../../server/config/types/group.js';
+import { ServerGate } from '../../server/execution/gate.js';
+import { DataCommands, isDataCommand } from './data-commands.js';
+import { HeldOutput } from './held-output.js';
+import { MemberLink } from './member-link.js';
+import type { MemberParts } from './parts.js';
+import { explain } from './state/explain.js';
+import { Leader, type Seat } from './state/leader.js';
+import type { JoinRequest } from './state/messages.js';
+import type { OwnState } from './state/own-state.js';
+
+const PING = encodeRequest('ping');
+/** A refused server tries again within a second, so an older refusal has been resolved. */
+const REFUSAL_MS = 3000;
+
+export class Leadership {
+  readonly leader: Leader<MemberLink>;
+  readonly commands: DataCommands;
+  /** Set while it has a term. */
+  held: HeldOutput | undefined = undefined;
+  private readonly links = new Map<Client, MemberLink>();
+  private refusal: { readonly text: string; readonly atMs: number } | undefined = undefined;
+  /** The last reason that has been logged, while the master does not serve. */
+  private logged: string | undefined = undefined;
+  private cronMs: number;
+
+  /** @param fileError why the last promise could not be saved */
+  constructor(
+    private readonly parts: MemberParts,
+    group: GroupSeat,
+    own: OwnState,
+    private readonly fileError: () => string | undefined,
+  ) {
+    this.cronMs = parts.clock.monotonicNow();
+    this.leader = new Leader(group, own, {
+      beginTerm: () => this.beginTerm(),
+      endTerm: (why) => this.endTerm(why),
+      fetch: (source) => this.fetch(source),
+      ping: () => this.ping(),
+    });
+    this.commands = new DataCommands({
+      ...parts,
+      reason: () => this.reason,
+      isWorthReplacing: () =>
+        parts.link.state === 'sync' &&
+        this.leader.seats.filter(({ report }) => report.isIntact).length === 2,
+    });
+    this.commands.suspend();
+    parts.gate.set(ServerGate.Grouped, true);
+    parts.role.standBy();
+  }
+
+  /** @param keepsServing whether the server stays a master, outside the group */
+  stop(keepsServing: boolean): void {
+    const { gate, pauses } = this.parts;
+    if (keepsServing) {
+      this.held?.releaseAll();
+      this.hold(undefined);
+      for (const { link } of this.leader.waiting) link.close();
+    } else if (this.held !== undefined) this.leader.endTerm('This server has a new role.');
+    if (this.leader.term === 0) this.leader.stop();
+    gate.set(ServerGate.Grouped, false);
+    pauses.end('group');
+  }
+
+  // ---- the other members
+
+  /** Blocks the client until there is an answer. @returns why it is refused */
+  join(client: Client, request: JoinRequest): string | undefined {
+    const { clock, replicas, turn } = this.parts;
+    const link = this.links.get(client) ?? new MemberLink(client, replicas, clock);
+    const refusal = this.leader.join(link, request);
+    if (refusal !== undefined) return refusal;
+    this.links.set(client, link);
+    link.ask();
+    turn.schedule();
+    return undefined;
+  }
+
+  /** Remembers why a server could not join or sync, in case the master waits for that one. */
+  noteRefusal(client: Client, why: string): void {
+    const { clock, replicas } = this.parts;
+    const { host, port } = replicas.addressOf(client);
+    this.refusal = { text: `${host}:${port} was refused: ${why}`, atMs: clock.monotonicNow() };
+  }
+
+  isMember(client: Client): boolean {
+    return this.links.has(client);
+  }
+
+  acknowledge(client: Client, offset: number): void {
+    const link = this.links.get(client);
+    if (link === undefined) return;
+    this.leader.acknowledge(link, offset);
+    this.held?.release(this.leader.confirmed);
+    this.parts.turn.schedule();
+  }
+
+  forget(client: Client): void {
+    const link = this.links.get(client);
+    if (link === undefined) return;
+    this.links.delete(client);
+    this.leader.leave(link);
+    this.parts.turn.schedule();
+  }
+
+  // ---- turns and time
+
+  /** Called at the end of a turn, when its changes are in the stream. */
+  endTurn(mayStep: boolean): void {
+    const { commands, leader } = this;
+    // A suspended script has changes that are not in the stream yet.
+    if (!this.parts.propagation.isInUnit) this.held?.closeBatch();
+    // A message may show nothing that is unconfirmed.
+    this.held?.release(leader.confirmed);
+    if (mayStep) leader.step();
+    const { held } = this;
+    const canServe = held !== undefined && !held.isOverdue && leader.seats.some(acknowledges);
+    if (canServe === commands.isServing) return;
+    if (canServe) commands.serve(held);
+    else commands.suspend();
+  }
+
+  /** Called on each run of the cron. */
+  cron(): void {
+    const { clock, config, log, turn } = this.parts;
+    // If this server has been busy or frozen, acknowledgments may be waiting to be read.
+    const closed = this.held?.expire(this.cronMs - config.values['synchronous-timeout']);
+    this.cronMs = clock.monotonicNow();
+    if (closed) log.warning(`${closing(closed)} within synchronous-timeout.`);
+    this.commands.cron();
+    turn.schedule();
+  }
+
+  /** Called once a second. */
+  keepAlive(): void {
+    for (const link of [...this.links.values()]) link.keepAlive(() => this.reason);
+    const reason = this.commands.isServing ? undefined : this.reason;
+    if (reason === this.logged) return;
+    this.logged = reason;
+    const { log } = this.parts;
+    if (reason === undefined) log.notice('The synchronous group serves again.');
+    else log.warning(`The synchronous group does not serve. ${reason}`);
+  }
+
+  /** The members that have caught up in this term, and have lately been heard. */
+  get acknowledging(): number {
+    return this.leader.seats.filter((seat) => acknowledges(seat) && seat.link.isAlive).length;
+  }
+
+  /** Whom the master waits for, and why. */
+  get reason(): string {
+    const { refusal } = this;
+    const { clock, replicas } = this.parts;
+    const isRecent = refusal !== undefined && clock.monotonicNow() - refusal.atMs < REFUSAL_MS;
+    const outsiders = [...replicas.all()]
+      .filter(({ client }) => !this.isMember(client))
+      .map(({ name }) => `Replica ${name} is not a member.`);
+    return [explain(this.leader), this.fileError(), isRecent && refusal.text, ...outsiders]
+      .filter(Boolean)
+      .join(' ');
+  }
+
+  // ---- the effects of the rules
+
+  private beginTerm(): void {
+    const { clients, clock, history, log } = this.parts;
+    const { term } = this.leader;
+    this.parts.promote();
+    const resumeInput = (client: Client) => clients.resumeLater(client);
+    this.hold(new HeldOutput({ clock, history, resumeInput, ping: () => void this.ping() }));
+    log.notice(`Term ${term} of the synchronous group begins at offset ${history.offset}.`);
+  }
+
+  private endTerm(why: string): void {
+    const { clients, log, propagation, role } = this.parts;
+    const held = this.held!;
+    held.release(this.leader.confirmed);
+    // The rest of a read that runs in slices could not be confirmed.
+    for (const client of clients.all()) {
+      const { command, kind } = client.blockedBy ?? {};
+      if (kind === 'async' && command !== undefined && isDataCommand(command)) held.mark(client);
+    }
+    const closed = held.abandon();
+    this.hold(undefined);
+    this.commands.suspend();
+    propagation.propagatePending();
+    role.standBy();
+    this.parts.onRole();
+    log.warning(`Term ${this.leader.term} of the synchronous group has ended. ${why}`);
+    if (closed > 0) log.warning(`${closing(closed)} in that term.`);
+  }
+
+  /** Marks the output that does not come from a command's first run. */
+  private hold(held: HeldOutput | undefined): void {
+    const { pushes, resumed } = this.parts.execution;
+    this.held = held;
+    pushes.beforePush =
+      held &&
+      ((client) => {
+        if ((client.flags & ClientFlag.Monitor) === 0) held.mark(client);
+      });
+    resumed.beforeResume =
+      held &&
+      ((client, command) => {
+        if (isDataCommand(command) || command.has(Trait.RunsTransaction)) held.markCommand(client);
+      });
+  }
+
+  private fetch(source: Seat<MemberLink> | undefined): void {
+    const { link, log, turn } = this.parts;
+    link.leave();
+    turn.schedule();
+    if (source === undefined) return;
+    log.notice(`Fetching newer data from seat ${source.report.seat} (${source.link.name}).`);
+    link.follow(source.link.address);
+  }
+
+  private ping(): number {
+    const { history, stream } = this.parts;
+    stream.append(PING);
+    return history.offset;
+  }
+}
+
+function acknowledges({ acknowledged }: Seat<MemberLink>): boolean {
+  return acknowledged !== undefined;
+}
+
+function closing(count: number): string {
+  return `Closing ${count} ${count === 1 ? 'client' : 'clients'} whose output was not confirmed`;
+}

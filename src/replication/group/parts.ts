@@ -1,0 +1,51 @@
+/** The parts of the server that a member of a synchronous group works with. */
+import type { Keyspace } from '../../keyspace/keyspace.js';
+import type { Call } from '../../server/api/call.js';
+import type { Clock } from '../../server/api/clock.js';
+import type { Log } from '../../server/api/log.js';
+import type { PausesApi } from '../../server/api/pauses.js';
+import type { Clients } from '../../server/clients/clients.js';
+import type { Turn } from '../../server/clients/turn.js';
+import type { Config } from '../../server/config/config.js';
+import type { Execution } from '../../server/execution/execution.js';
+import type { Gate } from '../../server/execution/gate.js';
+import type { Persistence } from '../../server/persistence/persistence.js';
+import type { Propagation } from '../../server/propagation/propagation.js';
+import type { Failover } from '../failover.js';
+import type { History } from '../history.js';
+import type { Replicas } from '../master/replicas.js';
+import type { StreamApplier } from '../replica/apply.js';
+import type { MasterLink } from '../replica/link.js';
+import type { Role } from '../replica/role.js';
+import type { Restart } from '../restart.js';
+import type { ReplicationStream } from '../stream/stream.js';
+
+export interface MemberParts {
+  readonly applier: StreamApplier;
+  readonly call: Call;
+  readonly clients: Clients;
+  readonly clock: Clock;
+  readonly config: Config;
+  readonly execution: Execution;
+  readonly failover: Failover;
+  readonly gate: Gate;
+  readonly history: History;
+  readonly keyspace: Keyspace;
+  readonly link: MasterLink;
+  readonly log: Log;
+  readonly pauses: PausesApi;
+  readonly persistence: Persistence;
+  readonly propagation: Propagation;
+  readonly replicas: Replicas;
+  readonly restart: Restart;
+  readonly role: Role;
+  readonly runId: string;
+  readonly stream: ReplicationStream;
+  readonly turn: Turn;
+  /** REPLICAOF NO ONE */
+  lead(): void;
+  /** Makes the server produce its own stream, under a new replication ID. */
+  promote(): void;
+  /** Called after a role change. */
+  onRole(): void;
+}

@@ -1,0 +1,55 @@
+/** Says whom a master that does not serve waits for, and why: for the server log, INFO and error replies. */
+import type { Leader, Link, Seat } from './leader.js';
+import { isAhead } from './position.js';
+import { mayCompare, wouldEmpty } from './quorum.js';
+
+export function explain(leader: Leader): string {
+  const { seat: ownSeat, size } = leader.group;
+  const sentences = [need(leader)];
+  for (let number = 1; number <= size; number++) {
+    if (number === ownSeat) continue;
+    const seat = leader.seats.find(({ report }) => report.seat === number);
+    sentences.push(
+      seat === undefined
+        ? `Seat ${number} has not joined.`
+        : `Seat ${number} (${seat.link.name}) ${stateOf(leader, seat)}.`,
+    );
+  }
+  return sentences.join(' ');
+}
+
+function need({ group, offer, own, seats, source, term }: Leader): string {
+  if (term !== 0) return 'The master needs an acknowledgment from another member.';
+  if (offer !== 0) return `The master waits for term ${offer} to be accepted.`;
+  if (source !== undefined) return `The master fetches newer data from seat ${source.report.seat}.`;
+  const others = seats.map(({ report }) => report);
+  const all = [own, ...others];
+  if (all.length === group.size) {
+    const unknown = all.findIndex((member) => !mayCompare(member, all, group.size));
+    if (unknown >= 0) {
+      return (
+        `Seat ${(others[unknown - 1] ?? group).seat} has keys, but cannot tell how recent they are. ` +
+        'Restart it without its data, or give the group a new name to keep the data of this master.'
+      );
+    }
+    if (wouldEmpty(own, others)) {
+      return (
+        'The master has no keys, and would delete those of a member. Make that member the master, ' +
+        'or restart it without its data.'
+      );
+    }
+  }
+  if (own.isIntact) return 'The master needs one intact member to follow it, or else all members.';
+  return 'The master needs all members to follow it, because it has not been in a term since it started or lost its data.';
+}
+
+function stateOf(leader: Leader, seat: Seat<Link>): string {
+  const { acknowledged, admittedAt, report } = seat;
+  if (acknowledged !== undefined) return 'is connected, but its acknowledgments are late';
+  if (admittedAt !== undefined) return 'is syncing';
+  if (leader.term !== 0 && leader.needsProof(seat))
+    return 'has no group.conf, so the third member must first confirm this master';
+  if (leader.offer !== 0 && leader.hasAccepted(seat, leader.offer)) return 'has accepted';
+  if (leader.term === 0 && isAhead(report.position, leader.own.position)) return 'has newer data';
+  return report.isIntact ? 'waits, and is intact' : 'waits, but is not intact';
+}

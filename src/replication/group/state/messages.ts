@@ -1,0 +1,141 @@
+/**
+ * The messages of a group. They are part of the replication handshake, and precede PSYNC.
+ *
+ *     REPLCONF group-join "v=1 name=orders seat=2 size=3 run=ID promise=7 term=7 offset=912 …"
+ *         +WAIT <reason>             after a second without news; the member asks again
+ *         +OFFER <term>              the member saves the term, and asks again with accepted=<term>
+ *         +ADMIT <term> <offset>     the member saves the term, and sends PSYNC
+ *         -NOGROUP …                 the server is in no group
+ *         -GROUP …                   any other refusal
+ *     REPLCONF group-fetch "v=1 run=ID term=7 offset=912"
+ *         +OK                        this is that process, still at that position; PSYNC follows
+ *
+ * `term=0 offset=0` is position zero, and an unknown position has `known=0`. A later release may add
+ * fields, which are ignored, and must raise `v` for any other change.
+ */
+import type { GroupSeat } from '../../../server/config/types/group.js';
+import { type Position, type Report, ZERO } from './position.js';
+
+export interface JoinRequest extends GroupSeat, Report {
+  /** Tells a member's new connection from another process that claims its seat. */
+  readonly runId: string;
+  /** The term that was offered on this connection; 0 if none was. */
+  readonly accepted: number;
+  /** Whether the sender has run FAILOVER, and asks the receiver to become the master. */
+  readonly isFailover: boolean;
+}
+
+export interface FetchRequest {
+  readonly runId: string;
+  readonly position: Position;
+}
+
+export type Answer =
+  | { readonly kind: 'wait'; readonly reason: string }
+  | { readonly kind: 'offer'; readonly term: number }
+  | { readonly kind: 'admit'; readonly position: Position };
+
+const VERSION = 1;
+const NUMBER = /^\d{1,15}$/;
+const WORD = /^[\w.-]{1,64}$/;
+
+export function formatJoin(request: JoinRequest): string {
+  const { accepted, name, position, promise, runId, seat, size } = request;
+  return formatFields({
+    name,
+    seat,
+    size,
+    run: runId,
+    promise,
+    ...(position ?? ZERO),
+    known: Number(position !== undefined),
+    intact: Number(request.isIntact),
+    keys: Number(request.hasKeys),
+    accepted,
+    failover: Number(request.isFailover),
+  });
+}
+
+/** @returns undefined if the text is malformed, or of another version */
+export function parseJoin(text: string): JoinRequest | undefined {
+  const fields = parseFields(
+    text,
+    ['name', 'run'],
+    [
+      'seat',
+      'size',
+      'promise',
+      'term',
+      'offset',
+      'known',
+      'intact',
+      'keys',
+      'accepted',
+      'failover',
+    ],
+  );
+  if (fields === undefined) return undefined;
+  const { accepted, name, offset, promise, seat, size, term } = fields;
+  return {
+    name,
+    seat,
+    size,
+    runId: fields.run,
+    promise,
+    position: fields.known === 1 ? { term, offset } : undefined,
+    isIntact: fields.intact === 1,
+    hasKeys: fields.keys === 1,
+    accepted,
+    isFailover: fields.failover === 1,
+  };
+}
+
+export function formatFetch({ position, runId }: FetchRequest): string {
+  return formatFields({ run: runId, ...position });
+}
+
+export function parseFetch(text: string): FetchRequest | undefined {
+  const fields = parseFields(text, ['run'], ['term', 'offset']);
+  return fields && { runId: fields.run, position: { term: fields.term, offset: fields.offset } };
+}
+
+/** The text of the status reply. */
+export function formatAnswer(answer: Answer): string {
+  if (answer.kind === 'wait') return `WAIT ${answer.reason}`;
+  if (answer.kind === 'offer') return `OFFER ${answer.term}`;
+  return `ADMIT ${answer.position.term} ${answer.position.offset}`;
+}
+
+/** @param line a reply with its type character. @returns undefined if it is no answer */
+export function parseAnswer(line: string): Answer | undefined {
+  const [kind, ...words] = line.split(' ');
+  if (kind === '+WAIT') return { kind: 'wait', reason: words.join(' ') };
+  if (!words.every((word) => NUMBER.test(word))) return undefined;
+  const [term = 0, offset] = words.map(Number);
+  if (term === 0) return undefined;
+  if (kind === '+OFFER') return { kind: 'offer', term };
+  if (kind !== '+ADMIT' || offset === undefined) return undefined;
+  return { kind: 'admit', position: { term, offset } };
+}
+
+function formatFields(fields: Record<string, string | number>): string {
+  return Object.entries({ v: VERSION, ...fields })
+    .map(([name, value]) => `${name}=${value}`)
+    .join(' ');
+}
+
+function parseFields<Word extends string, Count extends string>(
+  text: string,
+  words: readonly Word[],
+  numbers: readonly Count[],
+): (Record<Word, string> & Record<Count, number>) | undefined {
+  const given = new Map(text.split(' ').map((field) => field.split('=', 2) as [string, string]));
+  const allMatch = (names: readonly string[], form: RegExp) =>
+    names.every((name) => form.test(given.get(name) ?? ''));
+  if (given.get('v') !== `${VERSION}` || !allMatch(words, WORD) || !allMatch(numbers, NUMBER))
+    return undefined;
+  return Object.fromEntries([
+    ...words.map((name) => [name, given.get(name)]),
+    ...numbers.map((name) => [name, Number(given.get(name))]),
+  ]);
+}

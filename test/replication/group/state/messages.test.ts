@@ -1,0 +1,82 @@
+/** The formats of a group's messages, and of the record in a member's files. */
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { formatGroupRecord, parseGroupRecord } from '../../../../src/persistence/group-record.js';
+import {
+  formatAnswer,
+  formatFetch,
+  formatJoin,
+  parseAnswer,
+  parseFetch,
+  parseJoin,
+} from '../../../../src/replication/group/state/messages.js';
+
+const SEED = { seed: 1 };
+const count = fc.integer({ min: 0, max: 2 ** 49 });
+const term = fc.integer({ min: 1, max: 2 ** 49 });
+const word = fc.stringMatching(/^[\w.-]{1,64}$/);
+const position = fc.record({ term, offset: count });
+const join = fc.record({
+  name: word,
+  seat: count,
+  size: count,
+  runId: word,
+  promise: count,
+  position: fc.option(position, { nil: undefined }),
+  isIntact: fc.boolean(),
+  hasKeys: fc.boolean(),
+  accepted: count,
+  isFailover: fc.boolean(),
+});
+const answer = fc.oneof(
+  fc.record({ kind: fc.constant('wait'), reason: fc.string() }),
+  fc.record({ kind: fc.constant('offer'), term }),
+  fc.record({ kind: fc.constant('admit'), position }),
+);
+const JOIN =
+  'v=1 name=orders seat=2 size=3 run=a1 promise=7 term=6 offset=912 known=1 intact=1 keys=1 accepted=7 failover=0';
+
+test.each([
+  ['a join', join, formatJoin, parseJoin],
+  ['a fetch', fc.record({ runId: word, position }), formatFetch, parseFetch],
+  ['an answer', answer, (value) => `+${formatAnswer(value)}`, parseAnswer],
+  ['a record', fc.record({ name: word, term, offset: count }), formatGroupRecord, parseGroupRecord],
+])('%s is read as it was written', (_, values, format, parse) => {
+  const isKept = (value) => void expect(parse(format(value))).toEqual(value);
+  fc.assert(fc.property(values, isKept), SEED);
+});
+
+test('version 1 has this text', () => {
+  expect(formatJoin(parseJoin(JOIN))).toBe(JOIN);
+  const fetch = { runId: 'a1', position: { term: 7, offset: 912 } };
+  expect(formatFetch(fetch)).toBe('v=1 run=a1 term=7 offset=912');
+  expect(formatGroupRecord({ name: 'orders', term: 7, offset: 912 })).toBe('1:orders:7:912');
+});
+
+test('a new field is ignored, and a new version is refused', () => {
+  expect(parseJoin(`${JOIN} zone=b`)).toEqual(parseJoin(JOIN));
+  expect(parseJoin(JOIN.replace('v=1', 'v=2'))).toBeUndefined();
+  expect(parseGroupRecord('2:orders:7:912')).toBeUndefined();
+});
+
+test('a join that lacks any field is refused', () => {
+  const fields = JOIN.split(' ');
+  for (const i of fields.keys())
+    expect(parseJoin(fields.toSpliced(i, 1).join(' '))).toBeUndefined();
+});
+
+test('an edited message is refused, or has only exact numbers', () => {
+  const numbersOf = (value) =>
+    typeof value === 'object' ? Object.values(value).flatMap(numbersOf) : [value];
+  const sample = fc.constantFrom(JOIN, '+ADMIT 7 912', '+OFFER 7', '1:orders:7:912');
+  const piece = fc.oneof(fc.string(), fc.constantFrom('-', '.5', 'e9', '9'.repeat(20), ' ', '='));
+  const check = (text, at, removed, added) => {
+    const from = at % text.length;
+    const edited = text.slice(0, from) + added + text.slice(from + removed);
+    for (const parse of [parseJoin, parseFetch, parseAnswer, parseGroupRecord]) {
+      const numbers = numbersOf(parse(edited)).filter((value) => typeof value === 'number');
+      expect(numbers.filter((n) => !Number.isSafeInteger(n) || n < 0)).toEqual([]);
+    }
+  };
+  fc.assert(fc.property(sample, fc.nat(), fc.nat(4), piece, check), { ...SEED, numRuns: 2000 });
+});
