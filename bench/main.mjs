@@ -20,6 +20,7 @@ import { benchFailover } from './failover.mjs';
 import { benchFirstWrite } from './first-write.mjs';
 import { benchFullCache } from './full-cache.mjs';
 import { benchFulltext } from './fulltext.mjs';
+import { benchGroup } from './group.mjs';
 import { benchGrowth } from './growth.mjs';
 import { benchHitRates } from './hit-rates.mjs';
 import { benchIdle } from './idle.mjs';
@@ -121,6 +122,7 @@ const MODES = {
   replay: ({ keys = 325_000, patience }) => benchReplay({ commands: keys, patience }),
   append: ({ keys = 1_000_000 }) => benchAppend({ writes: keys }),
   sync: ({ keys = 2_000_000 }) => benchSync({ keys }),
+  group: benchGroup,
   cluster: benchCluster,
   'cluster-search': benchClusterSearch,
   failover: benchFailover,

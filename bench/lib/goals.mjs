@@ -23,6 +23,8 @@ export const GOALS = {
   speedMedian: [1.15, 0.75, 0.55],
   /** Extra CPU time of an unpipelined GET over a Node.js server that sends a constant reply. */
   aboveBareUs: 0.5,
+  /** A group's CPU time per SET, relative to respd without a group, and to Redis with WAIT 1. */
+  group: { ofPlain: 1.25, ofWait: 1 },
   /** CPU time to add, process and complete a BullMQ job. */
   jobRatio: 1,
   /** FT.SEARCH by tag and number, as a fraction of a scripted loop over the hashes. */
