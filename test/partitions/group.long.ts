@@ -1,6 +1,7 @@
 /**
  * Three servers without Sentinel, under the faults of nemesis.ts, with the workloads and checks of
- * test/linearizability. GROUP_SEED chooses the faults.
+ * test/linearizability. GROUP_SEED chooses the faults, and GROUP_FAULTS is their number for the
+ * synchronous group, whose two tests take half each.
  */
 import { describe, expect, onTestFailed, test } from 'vitest';
 import { Random } from '../differential/random.js';
@@ -9,43 +10,51 @@ import { Opened } from '../support/opened.js';
 import { lacksSuccessors, successorProgram } from '../support/redis-8-valkey.js';
 import { lacks } from '../support/requirements.js';
 import { Clients } from './clients.js';
-import { type Fault, INTERRUPTIONS, Nemesis } from './nemesis.js';
+import { ALL_FAULTS, type Fault, INTERRUPTIONS, Nemesis } from './nemesis.js';
 import { PRIVATE_NETWORK } from './network.js';
 import { Rig, SERVER_LINES } from './rig.js';
 
 const opened = new Opened();
 
 const SEED = Number(process.env.GROUP_SEED ?? 1);
-const FAULT_COUNT = 12;
+const ASYNCHRONOUS_FAULTS = 12;
+const GROUP_FAULTS = Number(process.env.GROUP_FAULTS ?? 28);
+const GROUP_TIMEOUT_MS = 300_000 + GROUP_FAULTS * 10_000;
 const LINES = [...SERVER_LINES, 'repl-timeout 2', 'repl-ping-replica-period 1'];
 const FAILOVERS = 0.7;
 
 interface Setup {
   /** The chance that the operator promotes a member during a fault. */
   readonly failovers: number;
+  readonly faults?: readonly Fault[];
+  readonly count?: number;
+  readonly seed?: number;
   readonly program?: readonly string[];
+  readonly lines?: (seat: number) => string[];
 }
 
-async function run({ failovers, program }: Setup): Promise<Report[]> {
+async function run(setup: Setup): Promise<Report[]> {
+  const { failovers, program, lines } = setup;
+  const { faults = INTERRUPTIONS, count = ASYNCHRONOUS_FAULTS, seed = SEED } = setup;
   const rig = await Rig.open(opened, []);
-  while (rig.hosts.length < 3) rig.add(LINES, program);
+  for (const seat of [1, 2, 3]) rig.add([...LINES, ...(lines?.(seat) ?? [])], program);
   await Promise.all(rig.hosts.map((host) => host.start()));
-  const random = new Random(SEED);
+  const random = new Random(seed);
   // Each round has every kind of fault once.
   const plan: Fault[] = [];
-  while (plan.length < FAULT_COUNT) plan.push(...random.shuffled(INTERRUPTIONS));
+  while (plan.length < count) plan.push(...random.shuffled(faults));
   const nemesis = new Nemesis(rig, random, failovers);
   onTestFailed(() => console.log(nemesis.events.join('\n')));
   await nemesis.recover(2);
-  const clients = await Clients.start(opened, rig, SEED);
+  const clients = await Clients.start(opened, rig, seed);
   await clients.served();
-  for (const fault of plan) await nemesis.apply(fault);
+  for (const fault of plan.slice(0, count)) await nemesis.apply(fault);
   await nemesis.recover(2);
   await clients.served();
   const reports = await clients.check(nemesis.master);
   const acknowledged = reports.reduce((sum, report) => sum + report.acknowledged, 0);
   const total = `${lostIn(reports)} of ${acknowledged} acknowledged writes lost`;
-  console.log(`Seed ${SEED}, ${plan.length} faults: ${total}\n${reports.join('\n')}`);
+  console.log(`Seed ${seed}, ${count} faults: ${total}\n${reports.join('\n')}`);
   return reports;
 }
 
@@ -76,3 +85,22 @@ describe.skipIf(lacks(PRIVATE_NETWORK))('three servers', () => {
     expectLosses([successorProgram('REDIS_8_SERVER')]),
   );
 });
+
+describe.skipIf(lacks(PRIVATE_NETWORK))(
+  'a synchronous group',
+  { timeout: GROUP_TIMEOUT_MS },
+  () => {
+    test.each([
+      ['no', SEED],
+      ['yes', SEED + 1],
+    ])('is linearizable under every fault, with appendonly %s', async (appendonly, seed) => {
+      const lines = (seat: number) => [
+        `synchronous-group orders ${seat} 3`,
+        'synchronous-timeout 1000',
+        `appendonly ${appendonly}`,
+      ];
+      const count = Math.ceil(GROUP_FAULTS / 2);
+      expectNoAnomaly(await run({ failovers: FAILOVERS, faults: ALL_FAULTS, count, seed, lines }));
+    });
+  },
+);

@@ -24,11 +24,11 @@ export class Host {
     writeFileSync(join(dir, 'redis.conf'), `protected-mode no\n${lines.join('\n')}\n`);
   }
 
-  async start(): Promise<void> {
+  async start(...options: string[]): Promise<void> {
     const command = [...this.network.enter, ...this.program, 'redis.conf'];
     const args = ['--port', `${PORT}`, '--bind', this.ip, '--bind-source-addr', this.ip];
     if (this.isSentinel) args.push('--sentinel');
-    this.process = ServerProcess.other(command, this.dir, ...args);
+    this.process = ServerProcess.other(command, this.dir, ...args, ...options);
     await this.until('PING', 'PONG');
   }
 

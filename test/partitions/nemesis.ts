@@ -2,8 +2,11 @@
  * Applies faults to a master and two replicas, and plays a careless operator, who promotes any member
  * however far it lags. The seed fixes the faults, their victims and their lengths.
  */
+import { readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../differential/random.js';
+import { infoField } from '../support/info.js';
 import { run } from '../support/resp-client.js';
 import { until } from '../support/wait.js';
 import { CLIENT_MACHINES } from './clients.js';
@@ -18,10 +21,12 @@ export const INTERRUPTIONS = [
   'one-way cut',
   'pause',
 ] as const;
-export type Fault = (typeof INTERRUPTIONS)[number];
+const RESTARTS = ['restart', 'restart with an empty disk'] as const;
+export const ALL_FAULTS = [...INTERRUPTIONS, ...RESTARTS, 'promotion'] as const;
+export type Fault = (typeof ALL_FAULTS)[number];
 
 /** During these faults, the operator can also promote or repoint the victim. */
-const VICTIM_OBEYS: readonly Fault[] = ['isolated replica', 'one-way cut'];
+const VICTIM_OBEYS: readonly Fault[] = ['isolated replica', 'one-way cut', 'promotion'];
 const MAX_REACTION_MS = 500;
 /** Some faults end before the servers' timeouts, and some after. */
 const FAULT_MS = [500, 2800] as const;
@@ -46,16 +51,16 @@ export class Nemesis {
     const { random, rig } = this;
     const victim = this.victimOf(fault);
     this.note(`${fault}: ${victim.ip}`);
-    const end = this.begin(fault, victim);
+    const end = await this.begin(fault, victim);
     await sleep(random.below(MAX_REACTION_MS));
-    if (random.chance(this.failovers)) {
+    if (fault === 'promotion' || random.chance(this.failovers)) {
       const reachable = VICTIM_OBEYS.includes(fault) ? rig.hosts : rig.except(victim);
       const [chosen, ...others] = random.shuffled(reachable);
       await this.promote(chosen, others.slice(0, random.between(1, others.length)));
     }
     await sleep(random.between(...FAULT_MS));
     this.note('end of the fault');
-    end();
+    await end();
     if (!random.chance(NEGLECT)) await this.recover(1);
   }
 
@@ -72,7 +77,8 @@ export class Nemesis {
         client.close();
       }
     };
-    await until(isConfirmed, {
+    // A master may close a connection whose write it cannot confirm.
+    await until(() => isConfirmed().catch(() => false), {
       intervalMs: 50,
       describe: () => `${replicas} replicas to confirm a write on ${master.ip}`,
     });
@@ -91,7 +97,7 @@ export class Nemesis {
   }
 
   /** @returns a function that ends the fault */
-  private begin(fault: Fault, victim: Host): () => unknown {
+  private async begin(fault: Fault, victim: Host): Promise<() => unknown> {
     const { random, rig } = this;
     const [near, far] = random.shuffled(CLIENT_MACHINES);
     const others = rig.except(victim);
@@ -108,6 +114,28 @@ export class Nemesis {
       case 'pause':
         process.kill(victim.process.pid, 'SIGSTOP');
         return () => process.kill(victim.process.pid, 'SIGCONT');
+      case 'promotion':
+        return () => {};
+      default: {
+        await this.untilAllIntact();
+        await victim.close();
+        const files = readdirSync(victim.dir).filter((name) => name !== 'redis.conf');
+        for (const name of fault === 'restart' ? [] : files) {
+          rmSync(join(victim.dir, name), { recursive: true, force: true });
+        }
+        const role = victim === this.master ? [] : ['--replicaof', this.master.ip, `${PORT}`];
+        return () => victim.start(...role);
+      }
+    }
+  }
+
+  /** The promise covers a restart only while the other two members are intact. */
+  private async untilAllIntact(): Promise<void> {
+    await this.recover(2);
+    for (const host of this.rig.hosts) {
+      const isIntact = async () =>
+        infoField(await host.text('INFO replication'), 'group_intact') === '1';
+      await until(isIntact, { intervalMs: 50, describe: () => `${host.ip} to be intact` });
     }
   }
 
