@@ -39,6 +39,9 @@ const NOT_ONLINE = new ReplyError('ERR FAILOVER target replica is not online.');
 const NOT_A_MEMBER = new ReplyError(
   'ERR FAILOVER target is not a member of the synchronous group.',
 );
+const NO_MEMBERS = new ReplyError(
+  'ERR FAILOVER requires a connected member of the synchronous group.',
+);
 
 export interface FailoverParts {
   readonly clock: Clock;
@@ -66,12 +69,13 @@ export class Failover implements FailoverApi {
   constructor(private readonly parts: FailoverParts) {}
 
   begin({ isForced, target, timeoutMs }: FailoverOptions): void {
-    const { clock, history, isReplica, log, pauses, replicas } = this.parts;
+    const { clock, history, isReplica, log, mayLead, pauses, replicas } = this.parts;
     if (this.state !== 'no-failover') throw ALREADY;
     if (isReplica()) throw IS_REPLICA;
     if (replicas.count === 0) throw NO_REPLICAS;
     if (isForced && (timeoutMs === undefined || target === undefined)) throw NOT_FORCED;
     if (target !== undefined) this.checkTarget(target);
+    else if (![...replicas.all()].some(mayLead)) throw NO_MEMBERS;
     log.notice(`FAILOVER requested to ${nameOf(target)}.`);
     this.target = target;
     this.isForced = isForced;

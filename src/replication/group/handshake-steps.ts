@@ -25,7 +25,6 @@ const NOT_IN_GROUP =
   'CONFIG SET synchronous-group "" here.';
 
 export abstract class Step implements GroupStep {
-  abstract readonly isFetch: boolean;
   /** Where the sync leads. Undefined until the other member has agreed to it. */
   goal: Goal | undefined = undefined;
 
@@ -40,7 +39,6 @@ export abstract class Step implements GroupStep {
 }
 
 export class Join extends Step {
-  readonly isFetch = false;
   /** What the master has last said that it waits for. */
   reason: string | undefined = undefined;
   private accepted = 0;
@@ -54,9 +52,9 @@ export class Join extends Step {
   /** Rule 2. The server applies nothing and expires nothing until it is admitted. */
   request(): Buffer {
     const { accepted, isFailover } = this;
-    const { group, own, runId } = this.parts;
+    const { fileError, group, own, runId } = this.parts;
     const { hasKeys, isIntact, position, promise } = own;
-    const report = { hasKeys, isIntact, position, promise };
+    const report = { canSave: fileError() === undefined, hasKeys, isIntact, position, promise };
     const text = formatJoin({ ...group, ...report, accepted, isFailover, runId });
     return encodeRequest('REPLCONF', 'group-join', text);
   }
@@ -95,8 +93,6 @@ export class Join extends Step {
 
 /** Rule 4. */
 export class Fetch extends Step {
-  readonly isFetch = true;
-
   constructor(
     own: OwnState,
     private readonly source: JoinRequest,
@@ -110,7 +106,8 @@ export class Fetch extends Step {
   }
 
   take(line: string): GroupOutcome {
-    if (line !== '+OK') return { refusal: `The member refuses the fetch: ${line.slice(1)}` };
+    const cure = line.startsWith('-NOAUTH') ? ' The master needs masterauth too.' : '';
+    if (line !== '+OK') return { refusal: `The member refuses the fetch: ${line.slice(1)}${cure}` };
     this.goal = this.own.fetch(this.source.position!);
     return 'admitted';
   }

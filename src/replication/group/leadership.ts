@@ -22,6 +22,8 @@ import type { OwnState } from './state/own-state.js';
 const PING = encodeRequest('ping');
 /** A refused server tries again within a second, so an older refusal has been resolved. */
 const REFUSAL_MS = 3000;
+const UNDOES_RESTORE =
+  "That data supersedes this server's. If you meant to restore or import a file, give the group a new name.";
 
 export class Leadership {
   readonly leader: Leader<MemberLink>;
@@ -82,6 +84,8 @@ export class Leadership {
     const refusal = this.leader.join(link, request);
     if (refusal !== undefined) return refusal;
     this.links.set(client, link);
+    if (!request.canSave)
+      this.note(`Seat ${request.seat} (${link.name}) cannot write its group.conf.`);
     link.ask();
     turn.schedule();
     return undefined;
@@ -89,9 +93,12 @@ export class Leadership {
 
   /** Remembers why a server could not join or sync, in case the master waits for that one. */
   noteRefusal(client: Client, why: string): void {
-    const { clock, replicas } = this.parts;
-    const { host, port } = replicas.addressOf(client);
-    this.refusal = { text: `${host}:${port} was refused: ${why}`, atMs: clock.monotonicNow() };
+    const { host, port } = this.parts.replicas.addressOf(client);
+    this.note(`${host}:${port} was refused: ${why}`);
+  }
+
+  private note(text: string): void {
+    this.refusal = { text, atMs: this.parts.clock.monotonicNow() };
   }
 
   isMember(client: Client): boolean {
@@ -166,9 +173,14 @@ export class Leadership {
     const outsiders = [...replicas.all()]
       .filter(({ client }) => !this.isMember(client))
       .map(({ name }) => `Replica ${name} is not a member.`);
-    return [explain(this.leader), this.fileError(), isRecent && refusal.text, ...outsiders]
-      .filter(Boolean)
-      .join(' ');
+    const errors = [this.fetchError, this.fileError(), isRecent && refusal.text];
+    return [explain(this.leader), ...errors, ...outsiders].filter(Boolean).join(' ');
+  }
+
+  private get fetchError(): string | undefined {
+    const { currentAttempts, syncError } = this.parts.link;
+    if (this.leader.source === undefined || (!syncError && currentAttempts < 2)) return undefined;
+    return `An attempt to fetch has failed: ${syncError ?? 'the master cannot connect or log in to that member.'}`;
   }
 
   // ---- the effects of the rules
@@ -223,6 +235,7 @@ export class Leadership {
     turn.schedule();
     if (source === undefined) return;
     log.notice(`Fetching newer data from seat ${source.report.seat} (${source.link.name}).`);
+    if (!this.leader.own.isIntact && this.leader.own.hasKeys) log.warning(UNDOES_RESTORE);
     link.follow(source.link.address);
   }
 

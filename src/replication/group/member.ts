@@ -33,7 +33,7 @@ export class Member {
   private step: Step | undefined = undefined;
   /** The connections of masters that fetch from this member, and the position that each expects. */
   private readonly fetchers = new WeakMap<Client, Position>();
-  /** The record of another group in the loaded files. It is kept, in case the name is a typing error. */
+  /** The record of the data in another group. It is kept, in case the name is a typing error. */
   private foreign: GroupRecord | undefined = undefined;
   /** From the end of the startup to the shutdown. */
   isRunning = false;
@@ -74,6 +74,12 @@ export class Member {
     history.renew();
     stream.reset();
     applier.keepPosition(0);
+  }
+
+  /** Takes its position from the member that CONFIG SET replaces, which may have had a mistyped name. */
+  succeed({ record }: Member): void {
+    if (record?.name !== this.group.name) this.foreign = record;
+    else this.own.term = (record.offset === this.parts.history.offset && record.term) || undefined;
   }
 
   /** What the data files record, so that `restore` can find the position. */
@@ -187,10 +193,10 @@ export class Member {
   }
 
   /** The link is about to come up. */
-  synced(): void {
+  synced(isFull: boolean): void {
     const goal = this.step?.goal;
     this.foreign = undefined;
-    this.own.follow(goal);
+    this.own.follow(goal, isFull);
     this.parts.applier.ackLimit = goal === undefined ? Number.POSITIVE_INFINITY : 0;
   }
 

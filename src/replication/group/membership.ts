@@ -78,6 +78,7 @@ export class Membership {
     if (next === undefined) this.file?.remove();
     const isMaster = config.values.replicaof === null;
     this.member?.resign(next === undefined);
+    if (this.member !== undefined) next?.succeed(this.member);
     this.member = next;
     applier.ackLimit = Number.POSITIVE_INFINITY;
     if (next === undefined) {

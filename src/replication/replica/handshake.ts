@@ -49,8 +49,6 @@ export type GroupOutcome = 'again' | 'admitted' | 'alone' | { readonly refusal: 
 
 /** The step of a member of a synchronous group (group/handshake-steps.ts). */
 export interface GroupStep {
-  /** Whether the other server is a replica. It answers PING with an error if its data is stale. */
-  readonly isFetch: boolean;
   request(): Buffer;
   take(line: string): GroupOutcome;
   takesSnapshot(offset: number): boolean;
@@ -185,7 +183,8 @@ export class Handshake {
 
   private pinged(line: string): HandshakeEnd | undefined {
     const { facts, identity, log } = this;
-    if (!line.startsWith('+') && !WANTS_LOGIN.test(line) && !facts.group?.isFetch) {
+    // The source of a fetch and the target of a member's FAILOVER have no link, and may reply MASTERDOWN.
+    if (!line.startsWith('+') && !WANTS_LOGIN.test(line) && facts.group === undefined) {
       log.warning(`Error reply to PING from master: '${line}'`);
       return FAILED;
     }

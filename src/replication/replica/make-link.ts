@@ -26,7 +26,7 @@ export interface LinkParts {
   readonly log: Log;
   readonly persistence: Persistence;
   /** Defined for a member of a synchronous group. */
-  member(): { beginHandshake(): GroupStep; synced(): void } | undefined;
+  member(): { beginHandshake(): GroupStep; synced(isFull: boolean): void } | undefined;
   readonly dial: Dial;
   random(): number;
   randomHex(bytes: number): string;
@@ -77,7 +77,7 @@ export function makeLink(
     }),
     onSynced(isFull) {
       guard.synced(isFull);
-      parts.member()?.synced();
+      parts.member()?.synced(isFull);
     },
     onAnswer: (isAccepted) => failover.answered(isAccepted),
     makeId: () => parts.randomHex(20),

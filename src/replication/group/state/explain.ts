@@ -1,7 +1,7 @@
 /** Says whom a master that does not serve waits for, and why: for the server log, INFO and error replies. */
 import type { Leader, Link, Seat } from './leader.js';
 import { isAhead } from './position.js';
-import { mayCompare, wouldEmpty } from './quorum.js';
+import { hasOutsideKeys, mayCompare, wouldEmpty } from './quorum.js';
 
 export function explain(leader: Leader): string {
   const { seat: ownSeat, size } = leader.group;
@@ -23,6 +23,12 @@ function need({ group, offer, own, seats, source, term }: Leader): string {
   if (offer !== 0) return `The master waits for term ${offer} to be accepted.`;
   if (source !== undefined) return `The master fetches newer data from seat ${source.report.seat}.`;
   const others = seats.map(({ report }) => report);
+  if (hasOutsideKeys(own) && others.some(({ position }) => isAhead(position))) {
+    return (
+      "The master has keys from outside the group, which a member's data would replace. To keep them, " +
+      'give the group a new name on all members. Otherwise make that member the master.'
+    );
+  }
   const all = [own, ...others];
   if (all.length === group.size) {
     const unknown = all.findIndex((member) => !mayCompare(member, all, group.size));
@@ -39,8 +45,14 @@ function need({ group, offer, own, seats, source, term }: Leader): string {
       );
     }
   }
-  if (own.isIntact) return 'The master needs one intact member to follow it, or else all members.';
-  return 'The master needs all members to follow it, because it has not been in a term since it started or lost its data.';
+  const quorum = own.isIntact
+    ? 'one intact member to follow it, or else all members'
+    : 'all members to follow it, because it has not been in a term since it started or lost its data';
+  const cure =
+    others.length < group.size - 1
+      ? ' If one is lost for good, start an empty server in its seat.'
+      : '';
+  return `The master needs ${quorum}.${cure}`;
 }
 
 function stateOf(leader: Leader, seat: Seat<Link>): string {

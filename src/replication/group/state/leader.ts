@@ -9,7 +9,7 @@ import type { GroupSeat } from '../../../server/config/types/group.js';
 import type { Answer, JoinRequest } from './messages.js';
 import type { OwnState } from './own-state.js';
 import { isAhead, latestTerm } from './position.js';
-import { isQuorum, mayCompare } from './quorum.js';
+import { hasOutsideKeys, isQuorum, mayCompare } from './quorum.js';
 
 /** The connection of another member. */
 export interface Link {
@@ -27,6 +27,8 @@ export interface Seat<L extends Link> {
   readonly link: L;
   /** Its latest request. Its data does not change until it is admitted. */
   report: JoinRequest;
+  /** The master's promise, which is its latest offer, when this connection joined. */
+  readonly joinedAfter: number;
   /** The last term offered on this connection. */
   offered: number;
   /** Rule 7: the offset that must be confirmed before a blank member is admitted. */
@@ -58,8 +60,6 @@ export class Leader<L extends Link = Link> {
   source: Seat<L> | undefined = undefined;
   /** The other members that have joined. */
   seats: readonly Seat<L>[] = [];
-  /** A blank master does not save its offers, and must not repeat one. */
-  private lastOffer = 0;
 
   constructor(
     readonly group: GroupSeat,
@@ -84,7 +84,10 @@ export class Leader<L extends Link = Link> {
       return `Seat ${report.seat} is taken by ${holder.link.name}.`;
     if (holder !== undefined) this.remove(holder);
     const unadmitted = { proof: undefined, admittedAt: undefined, acknowledged: undefined };
-    this.seats = [...this.seats, { link, report, offered: 0, ...unadmitted }];
+    this.seats = [
+      ...this.seats,
+      { link, report, joinedAfter: this.own.promise, offered: 0, ...unadmitted },
+    ];
     return undefined;
   }
 
@@ -147,6 +150,7 @@ export class Leader<L extends Link = Link> {
     if (!mayCompare(own, all, this.group.size)) return undefined;
     const ahead = seats.filter(({ report }) => isAhead(report.position, own.position));
     if (ahead.includes(this.source!)) return this.source;
+    if (hasOutsideKeys(own)) return undefined;
     return ahead.find((a) => !ahead.some((b) => isAhead(b.report.position, a.report.position)));
   }
 
@@ -156,15 +160,17 @@ export class Leader<L extends Link = Link> {
     this.effects.fetch(source);
   }
 
-  /** Rule 3: offers a term above all that it knows of. @returns false if it cannot save that term */
+  /**
+   * Rule 3: offers a term above all that it knows of. A member that joins later voids the offer: since the
+   * other member accepted, the two may have been in a later term, which a blank one has forgotten.
+   * @returns false if it cannot save that term
+   */
   private makeOffer(eligible: readonly Seat<L>[]): boolean {
-    const isOutdated = ({ offered, report }: Seat<L>) =>
-      offered !== this.offer && latestTerm(report) >= this.offer;
-    if (this.offer === 0 || eligible.some(isOutdated)) {
+    if (this.offer === 0 || eligible.some(({ joinedAfter }) => joinedAfter >= this.offer)) {
       const reports = [this.own, ...this.seats.map(({ report }) => report)];
-      const term = 1 + Math.max(this.lastOffer, ...reports.map(latestTerm));
+      const term = 1 + Math.max(...reports.map(latestTerm));
       if (!this.own.accept(term)) return false;
-      this.offer = this.lastOffer = term;
+      this.offer = term;
     }
     for (const seat of eligible) {
       if (seat.offered === this.offer || !seat.link.isAsking) continue;
@@ -178,7 +184,7 @@ export class Leader<L extends Link = Link> {
   private beginIfAccepted(eligible: readonly Seat<L>[]): void {
     const { offer } = this;
     if (!this.isQuorum(eligible.filter((seat) => this.hasAccepted(seat, offer)))) return;
-    if (!this.own.begin(offer)) return;
+    this.own.begin();
     this.term = offer;
     this.offer = 0;
     this.effects.beginTerm();
@@ -203,9 +209,9 @@ export class Leader<L extends Link = Link> {
     } else for (const seat of waiting) this.admit(seat);
   }
 
-  /** Rule 7: a blank member may have promised a later term, unless it has helped to begin this one. */
-  needsProof(seat: Seat<L>): boolean {
-    return seat.report.promise === 0 && !this.hasAccepted(seat, this.term);
+  /** Rule 7: a blank member may have promised a later term. */
+  needsProof({ report }: Seat<L>): boolean {
+    return report.promise === 0;
   }
 
   private admit(seat: Seat<L>): void {

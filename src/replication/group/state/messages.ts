@@ -23,6 +23,8 @@ export interface JoinRequest extends GroupSeat, Report {
   readonly accepted: number;
   /** Whether the sender has run FAILOVER, and asks the receiver to become the master. */
   readonly isFailover: boolean;
+  /** False if its last attempt to save a promise has failed. */
+  readonly canSave: boolean;
 }
 
 export interface FetchRequest {
@@ -53,6 +55,7 @@ export function formatJoin(request: JoinRequest): string {
     keys: Number(request.hasKeys),
     accepted,
     failover: Number(request.isFailover),
+    saves: Number(request.canSave),
   });
 }
 
@@ -72,6 +75,7 @@ export function parseJoin(text: string): JoinRequest | undefined {
       'keys',
       'accepted',
       'failover',
+      'saves',
     ],
   );
   if (fields === undefined) return undefined;
@@ -87,6 +91,7 @@ export function parseJoin(text: string): JoinRequest | undefined {
     hasKeys: fields.keys === 1,
     accepted,
     isFailover: fields.failover === 1,
+    canSave: fields.saves === 1,
   };
 }
 

@@ -55,18 +55,14 @@ export class OwnState implements Report {
 
   /** Rule 3: accepts an offer, which may be its own. @returns whether it may say so */
   accept(term: number): boolean {
-    if (term <= this.promise) return false;
-    // Rule 7: with a saved term, it would be admitted as if it had forgotten nothing.
-    return this.isBlank || this.save(term);
+    return term > this.promise && this.save(term);
   }
 
-  /** Rule 5: its data is the start of its own term. @returns false if the term cannot be saved */
-  begin(term: number): boolean {
-    if (!this.save(term)) return false;
+  /** Rule 5: its data is the start of the term that it has offered. */
+  begin(): void {
     this.goal = undefined;
-    this.term = term;
+    this.term = this.promise;
     this.isIntact = true;
-    return true;
   }
 
   /** Rules 6 and 8: a master at `position` admits this member. @returns undefined if it must refuse */
@@ -85,19 +81,17 @@ export class OwnState implements Report {
     return offset >= position.offset;
   }
 
-  /** A sync has succeeded, and the stream begins. */
-  follow(goal: Goal | undefined): void {
+  /** A sync has succeeded, and the stream begins. A snapshot has reached the goal already. */
+  follow(goal: Goal | undefined, isFull: boolean): void {
     this.goal = goal;
-    this.advance();
+    if (goal !== undefined && isFull) this.reach(goal);
+    else this.advance();
   }
 
   /** Called when the offset may have grown. */
   advance(): void {
     const { goal } = this;
-    if (goal === undefined || this.parts.offset() < goal.position.offset) return;
-    this.goal = undefined;
-    this.term = goal.position.term;
-    this.isIntact = goal.isIntact;
+    if (goal !== undefined && this.parts.offset() >= goal.position.offset) this.reach(goal);
   }
 
   /** The offset no longer describes the data, which has diverged or is being replaced. */
@@ -105,6 +99,12 @@ export class OwnState implements Report {
     this.goal = undefined;
     if (this.term !== 0) this.term = undefined;
     this.isIntact = false;
+  }
+
+  private reach({ isIntact, position }: Goal): void {
+    this.goal = undefined;
+    this.term = position.term;
+    this.isIntact = isIntact;
   }
 
   private save(term: number): boolean {

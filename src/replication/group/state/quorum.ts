@@ -23,6 +23,11 @@ export function mayCompare(member: Report, all: readonly Report[], size: number)
   return member.position !== undefined || all.filter(({ isIntact }) => isIntact).length >= size - 1;
 }
 
+/** Whether a fetch would replace keys that were written outside the group, as while the mode was off. */
+export function hasOutsideKeys({ hasKeys, position, promise }: Report): boolean {
+  return hasKeys && promise === 0 && position?.term === 0;
+}
+
 /** Whether the first term would delete the data that a member had before the group was formed. */
 export function wouldEmpty(own: Report, others: readonly Report[]): boolean {
   return own.position?.term === 0 && !own.hasKeys && others.some(({ hasKeys }) => hasKeys);

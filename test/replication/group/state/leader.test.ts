@@ -47,7 +47,7 @@ function masterWith(state, size = 3) {
         leader.step();
         return link;
       },
-      accept: (term) => link.ask({ accepted: term, promise: request.promise && term }),
+      accept: (term) => link.ask({ accepted: term, promise: term }),
     };
     return link.ask();
   };
@@ -115,6 +115,14 @@ describe('rules 3 and 5', () => {
     expect(news()).toEqual(['2: OFFER 6', '3: OFFER 6', '3: OFFER 7', '2: OFFER 7']);
   });
 
+  test('an acceptance from before a blank member joined does not vouch for it', () => {
+    const { connect, news } = masterWith(INTACT);
+    const second = connect(2, INTACT);
+    connect(3, BLANK).accept(7);
+    second.accept(6);
+    expect(news()).toEqual(['2: OFFER 6', '3: OFFER 7', '2: OFFER 7']);
+  });
+
   test('a term that cannot be saved is not offered', () => {
     const { connect, disk, leader, news } = masterWith(INTACT);
     disk.works = false;
@@ -134,7 +142,7 @@ describe('rule 4', () => {
     const goal = own.fetch(at(6, 90));
     own.lose();
     disk.offset = 90;
-    own.follow(goal);
+    own.follow(goal, false);
     leader.step();
     expect(news()).toEqual(['fetch none']);
     leader.step();
@@ -167,7 +175,7 @@ describe('rule 6', () => {
 
   test('a member takes the term, and is intact, only when it has reached that offset', () => {
     const { disk, own } = memberWith(RESTARTED);
-    own.follow(own.admit(at(6, 150)));
+    own.follow(own.admit(at(6, 150)), false);
     expect([disk.saved, own.position, own.isIntact]).toEqual([[6], at(5, 100), false]);
     disk.offset = 150;
     own.advance();
@@ -176,12 +184,7 @@ describe('rule 6', () => {
 });
 
 describe('rule 7', () => {
-  test('a blank member accepts an offer without saving it', () => {
-    const { disk, own } = memberWith(BLANK);
-    expect([own.accept(6), disk.saved, own.isBlank]).toEqual([true, [], true]);
-  });
-
-  test('it is admitted when the third member has acknowledged a later offset', () => {
+  test('a blank member is admitted when the third member has acknowledged a later offset', () => {
     const { connect, leader, news, second } = serving();
     connect(3, BLANK);
     leader.acknowledge(second, 100);

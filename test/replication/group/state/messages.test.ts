@@ -27,6 +27,7 @@ const join = fc.record({
   hasKeys: fc.boolean(),
   accepted: count,
   isFailover: fc.boolean(),
+  canSave: fc.boolean(),
 });
 const answer = fc.oneof(
   fc.record({ kind: fc.constant('wait'), reason: fc.string() }),
@@ -34,7 +35,7 @@ const answer = fc.oneof(
   fc.record({ kind: fc.constant('admit'), position }),
 );
 const JOIN =
-  'v=1 name=orders seat=2 size=3 run=a1 promise=7 term=6 offset=912 known=1 intact=1 keys=1 accepted=7 failover=0';
+  'v=1 name=orders seat=2 size=3 run=a1 promise=7 term=6 offset=912 known=1 intact=1 keys=1 accepted=7 failover=0 saves=1';
 
 test.each([
   ['a join', join, formatJoin, parseJoin],
