@@ -51,6 +51,14 @@ export type FaultKind =
   | 'confirmed'
   /** This server is promoted to master. */
   | 'lead'
+  /** It is told to follow any member of its group. */
+  | 'repoint'
+  /** The power of all members fails at once. */
+  | 'blackout'
+  /** Another fault follows directly on a step of a group's handshake. */
+  | 'ambush'
+  /** A sequence of faults: see group/stories.ts. */
+  | 'story'
   /** The power fails during the next save. */
   | 'torn'
   /** Two servers come back with new addresses, or with each other's. */
@@ -203,18 +211,19 @@ export class Faults {
     this.endAfter(fault.forMs, this.harm(fault, targets[fault.a]!, hosts[fault.b]!));
   }
 
-  /** Cuts the paths from the first to the second machine of each pair. */
-  cutFor(ms: number, ways: readonly [Host, Host][]): void {
-    this.endAfter(ms, this.cut(...ways));
+  /** Cuts the paths from the first to the second machine of each pair. @returns an earlier end */
+  cutFor(ms: number, ways: readonly [Host, Host][]): () => void {
+    return this.endAfter(ms, this.cut(...ways));
   }
 
-  private endAfter(ms: number, repair: () => void): void {
+  private endAfter(ms: number, repair: () => void): () => void {
     const { world } = this.network;
     const end = () => {
       if (this.ends.delete(end)) repair();
     };
     this.ends.add(end);
     world.after(ms * 1000, undefined, 'mend', end);
+    return end;
   }
 
   /** Injects a fault. @returns a function that ends it */

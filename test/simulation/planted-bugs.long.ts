@@ -1,4 +1,4 @@
-/** The checks of the cluster and Sentinel scenarios find each planted bug. */
+/** The checks of the group, cluster and Sentinel scenarios find each planted bug. */
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import * as assertions from '../../src/platform/invariant.js';
@@ -10,6 +10,7 @@ import {
   clusterServers,
 } from './cluster/servers/scenario.js';
 import { clusterStates } from './cluster/states/scenario.js';
+import { group } from './group/scenario.js';
 import { runSeeds } from './run-seeds.js';
 import type { Scenario } from './scenario.js';
 import { sentinels } from './sentinel/scenario.js';
@@ -26,6 +27,7 @@ function findsBugs<Victim>(scenario: Scenario<Victim>, seeds: number): void {
   });
 }
 
+findsBugs(group, 1000);
 findsBugs(clusterStates, 5000);
 findsBugs(clusterServers, 20);
 findsBugs(clusterHandovers, 200);

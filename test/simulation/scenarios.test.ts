@@ -9,6 +9,7 @@ import {
   clusterServers,
 } from './cluster/servers/scenario.js';
 import { clusterStates } from './cluster/states/scenario.js';
+import { group } from './group/scenario.js';
 import { persistence } from './persistence/scenario.js';
 import { replication } from './replication/scenario.js';
 import { runSeeds } from './run-seeds.js';
@@ -26,6 +27,7 @@ function holds<Victim>(scenario: Scenario<Victim>, seeds: number): void {
 
 holds(persistence, 5);
 holds(replication, 5);
+holds(group, 24);
 holds(clusterStates, 50);
 holds(clusterServers, 4);
 holds(clusterHandovers, 4);

@@ -1,7 +1,8 @@
-/** Persistence and replication with many seeds, with the seeds that have found bugs, and with planted bugs. */
+/** Persistence, replication and groups with many seeds, with the seeds that have found bugs, and with planted bugs. */
 
 import { describe, expect, it } from 'vitest';
 import type { Fault } from './faults.js';
+import { group } from './group/scenario.js';
 import { persistence } from './persistence/scenario.js';
 import { replication } from './replication/scenario.js';
 import { runSeeds } from './run-seeds.js';
@@ -37,6 +38,12 @@ it.each([1458, 2241])(
     expect((await runSeeds(replication, seed, seed)).failure).toBeUndefined();
   },
 );
+
+it('A synchronous group violates no rule in seeds that exercise every counted event', async () => {
+  const { counts, failure } = await runSeeds(group, 1, 300);
+  expect(failure).toBeUndefined();
+  expect(Object.keys(counts).filter((name) => counts[name] === 0)).toEqual([]);
+});
 
 it('A failure is shrunk to the faults that cause it', async () => {
   const options = { bug: persistence.bugs['noSync'] };

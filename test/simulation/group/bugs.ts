@@ -1,0 +1,125 @@
+/** Planted bugs that the simulation must detect. Each breaks one rule of docs/group-design.md. */
+import type { Leadership } from '../../../src/replication/group/leadership.js';
+import type { Member } from '../../../src/replication/group/member.js';
+import { encodeRequest } from '../../../src/resp/encode-request.js';
+import { NONE_HELD } from '../../../src/server/clients/turn.js';
+import type { Bug } from '../scenario.js';
+import { after, around, type Machine } from './machine.js';
+
+function inMember(patch: (member: Member, machine: Machine) => void): Bug<Machine> {
+  return (machine) => machine.eachMember((member) => patch(member, machine));
+}
+
+function eachLeadership(member: Member, patch: (leadership: Leadership) => void): void {
+  if (member.leadership !== undefined) patch(member.leadership);
+  after(member, 'lead', () => patch(member.leadership!));
+}
+
+function inMaster(patch: (leadership: Leadership, machine: Machine) => void): Bug<Machine> {
+  return inMember((member, machine) => eachLeadership(member, (each) => patch(each, machine)));
+}
+
+export const groupBugs: Readonly<Record<string, Bug<Machine>>> = {
+  intactAfterRestart: inMember((member) =>
+    after(member, 'restore', () => (member.own.isIntact = true)),
+  ),
+
+  intactAtAdmission: inMember(({ own }) =>
+    after(own, 'admit', (goal) => (own.isIntact ||= goal !== undefined)),
+  ),
+
+  /** Only the first promise reaches group.conf, so a restart does not make the member blank. */
+  unsavedPromise: inMember((member) =>
+    around(member, 'savePromise', (save, term) => !member.own.isBlank || save(term)),
+  ),
+
+  /** Rule 6: neither side of an admission looks at the member's promise. */
+  ignoredPromise: inMember((member) => {
+    const { own } = member;
+    around(own, 'admit', (admit, position) => {
+      own.promise = Math.min(own.promise, position.term);
+      return admit(position);
+    });
+    eachLeadership(member, ({ leader }) =>
+      around(leader, 'join', (join, link, report) =>
+        join(link, { ...report, promise: Math.min(report.promise, leader.term || Infinity) }),
+      ),
+    );
+  }),
+
+  beginBeforeAnswers: inMaster(({ leader }) =>
+    around(leader, 'hasAccepted', (_, { offered }, term) => offered === term),
+  ),
+
+  /** A member with a later term and a lower offset does not count as ahead. */
+  offsetsAlone: inMaster(({ leader }) =>
+    around(leader, 'join', (join, link, report) => {
+      const [own, other] = [leader.own.position, report.position];
+      const isHidden = own && other && other.term > own.term && other.offset <= own.offset;
+      return join(link, isHidden ? { ...report, position: { ...other, term: own.term } } : report);
+    }),
+  ),
+
+  termAtAdmission: inMember(({ own }) =>
+    after(own, 'admit', (goal) => (own.term = goal?.position.term ?? own.term)),
+  ),
+
+  pingWithoutTerm: inMaster((leadership, { server }) =>
+    after(leadership, 'keepAlive', () => {
+      const ping = encodeRequest('ping');
+      const { source, term } = leadership.leader;
+      if (term === 0 && source === undefined) server.replication.stream.raw(ping, 0, ping.length);
+    }),
+  ),
+
+  readWithoutPing: inMaster((leadership) =>
+    after(leadership, 'beginTerm', () => {
+      const held = leadership.held!;
+      held.markCommand = (client) => held.mark(client);
+    }),
+  ),
+
+  /** A member loads any snapshot, and expects the stream to bring the rest. */
+  olderSnapshot: inMember(({ own }) => {
+    let isOld = false;
+    around(own, 'takesSnapshot', (takes, goal, offset) => {
+      isOld = !takes(goal, offset);
+      return true;
+    });
+    around(own, 'follow', (follow, goal, isFull) => follow(goal, isFull && !isOld));
+  }),
+
+  /** Rule 3: a blank member gets an offer that was made before it joined. */
+  earlierOffer: inMaster(({ leader }) =>
+    after(leader, 'join', () => {
+      for (const seat of leader.seats)
+        if (seat.report.promise === 0) Object.assign(seat, { joinedAfter: 0 });
+    }),
+  ),
+
+  /** Rule 7 */
+  blankAdmittedAtOnce: inMaster(({ leader }) => around(leader, 'needsProof', () => false)),
+
+  /** Rule 7: a master whose other members are all blank keeps its term. */
+  waitsForNobody: inMaster(({ leader }) =>
+    around(leader, 'endTerm', (end, why) => why.startsWith('All other') || end(why)),
+  ),
+
+  /** With `appendfsync always`, a replica acknowledges before it writes its AOF. */
+  ackBeforeFsync: inMember((member, { server }) => {
+    const { applier } = server.replication;
+    after(applier, 'run', () => {
+      member.acknowledge(NONE_HELD);
+      applier.master?.flush();
+    });
+  }),
+
+  messagesNotHeld: inMaster((leadership, { server }) =>
+    after(leadership, 'beginTerm', () => (server.execution.pushes.beforePush = undefined)),
+  ),
+
+  /** The master at zero without keys begins a term, although a member has keys. */
+  emptyMasterWins: inMaster(({ leader }) =>
+    around(leader, 'join', (join, link, report) => join(link, { ...report, hasKeys: false })),
+  ),
+};

@@ -1,0 +1,130 @@
+/**
+ * The rules that a group must keep. D1 and D4 are checked at the end (scenario.ts), the others after each event.
+ *
+ *     D1  The clients' histories are linearizable, and no message shows a write that is lost.
+ *     D2  Only a restart, a divergence or a failed load lowers a position.
+ *     D3  A master without a term appends nothing, deletes no key, and keeps its replication ID.
+ *     D4  After the faults, two intact members serve again, and so do all. Then all have the same data.
+ *     D5  No term begins twice.
+ *
+ * A run continues after a violation, so that it shows whether clients are harmed.
+ */
+import { isAhead, type Position } from '../../../src/replication/group/state/position.js';
+import { Violation, type World } from '../world.js';
+import type { Machine, Step } from './machine.js';
+
+type Rule = 'D1' | 'D2' | 'D3' | 'D4' | 'D5';
+
+/** The rules for operation, by the log lines that show them at work. */
+const LOGGED = {
+  deposals: 'knows of term',
+  timeouts: 'within synchronous-timeout',
+  takenSeats: 'is taken by',
+  oldSnapshots: 'Refusing a snapshot from before',
+  unsavedPromises: 'Cannot write /group.conf',
+  failovers: 'failover request from seat',
+  divergences: 'has diverged from its master',
+};
+const LOSES_POSITION = /has diverged from its master|Failed trying to load/;
+
+export class GroupChecks {
+  readonly counts: Record<string, number> = {
+    terms: 0,
+    termsOfAll: 0,
+    fetches: 0,
+    blankAdmissions: 0,
+    ...Object.fromEntries(Object.keys(LOGGED).map((name) => [name, 0])),
+  };
+  private readonly violations = new Map<Rule, string>();
+  private readonly masters = new Map<number, string>();
+  private readonly highest = new Map<Machine, Position>();
+  /** The state of each master that has had neither a term nor a fetch since the last event. */
+  private readonly idle = new Map<Machine, string>();
+  private readonly blank = new Set<Machine>();
+
+  constructor(private readonly world: World) {}
+
+  count(name: string, more = 1): void {
+    this.counts[name] = (this.counts[name] ?? 0) + more;
+  }
+
+  violate(rule: Rule, text: string): void {
+    if (this.violations.has(rule)) return;
+    this.world.milestone(undefined, `!!! ${rule} is violated`);
+    this.violations.set(rule, `${rule}: ${text}`);
+  }
+
+  /** Fails the run with the first violation of each rule. */
+  conclude(): void {
+    const texts = [...this.violations.values()].sort();
+    if (texts.length > 0) this.world.fail(new Violation(texts.join('\n')));
+  }
+
+  /** Called with each new process. */
+  forget(machine: Machine): void {
+    this.highest.delete(machine);
+    this.idle.delete(machine);
+  }
+
+  noteLog(machine: Machine, line: string): void {
+    for (const [name, text] of Object.entries(LOGGED)) if (line.includes(text)) this.count(name);
+    if (LOSES_POSITION.test(line)) this.highest.delete(machine);
+  }
+
+  noteStep(machine: Machine, step: Step): void {
+    const { host, server } = machine;
+    const { group, leadership, own } = server.replication.member ?? {};
+    if (step === 'fetch') this.count('fetches');
+    if (step === 'fetch' || step === 'begin') this.idle.delete(machine);
+    // The first term admits only blank members.
+    if (step === 'admit' && this.blank.has(machine) && own!.promise > 1)
+      this.count('blankAdmissions');
+    if (step !== 'begin') return;
+    const term = own!.promise;
+    const earlier = this.masters.get(term);
+    if (earlier !== undefined)
+      this.violate('D5', `${host.name} begins term ${term} after ${earlier}`);
+    this.masters.set(term, host.name);
+    this.count('terms');
+    const hasIntactPair =
+      machine.isIntact && leadership!.leader.seats.some(({ report }) => report.isIntact);
+    if (group!.size === 3 && !hasIntactPair) this.count('termsOfAll');
+  }
+
+  /** Called after each event. */
+  check(machine: Machine): void {
+    const { member } = machine;
+    if (member === undefined) return;
+    if (member.own.isBlank) this.blank.add(machine);
+    else this.blank.delete(machine);
+    this.checkPosition(machine, member.own.position);
+    const { leader } = member.leadership ?? {};
+    if (leader?.term === 0 && leader.source === undefined) this.checkIdle(machine);
+    else this.idle.delete(machine);
+  }
+
+  private checkPosition(machine: Machine, position: Position | undefined): void {
+    if (machine.server.persistence.dataLoading.isActive) return;
+    const highest = this.highest.get(machine);
+    if (isAhead(highest, position)) {
+      const [from, to] = [highest, position ?? 'unknown'].map((each) => JSON.stringify(each));
+      this.violate('D2', `${machine.host.name} has gone from ${from} to ${to}`);
+    } else if (position !== undefined) this.highest.set(machine, position);
+  }
+
+  private checkIdle(machine: Machine): void {
+    const { keyspace, persistence, replication } = machine.server;
+    const { applier, history } = replication;
+    // What an earlier link has received may still be applied.
+    if (applier.hasLeftover || persistence.dataLoading.isActive)
+      return void this.idle.delete(machine);
+    const state = `${history.id}:${history.offset} with ${keyspace.databases[0].size} keys`;
+    const before = this.idle.get(machine) ?? state;
+    this.idle.set(machine, state);
+    if (state !== before)
+      this.violate(
+        'D3',
+        `${machine.host.name} has no term, and has gone from ${before} to ${state}`,
+      );
+  }
+}
