@@ -6,7 +6,7 @@ import type { Opened } from './opened.js';
 import { say } from './resp-client.js';
 import { until } from './wait.js';
 
-/** Starts a long read, and pauses it after its first step. @returns the function that resumes it */
+/** Starts a long read, and pauses it after its first step. @returns the function that resumes it, with the `reply` */
 export async function pausedRead(opened: Opened, handle: RespdServer, line: string) {
   const { longReads } = handle.core;
   const run = longReads.run.bind(longReads);
@@ -21,8 +21,9 @@ export async function pausedRead(opened: Opened, handle: RespdServer, line: stri
   vi.spyOn(longReads, 'run').mockImplementationOnce((work) => run(paused(work)));
   const reply = say(await opened.client(handle), line);
   await until(() => resume !== undefined);
-  return () => {
+  const finish = () => {
     resume!();
     return reply;
   };
+  return Object.assign(finish, { reply });
 }

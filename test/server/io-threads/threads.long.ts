@@ -256,3 +256,21 @@ test('a program exits after closing a server with I/O threads', () => {
     'io_threaded_reads_processed:1',
   );
 });
+
+test('the master of a synchronous group holds its replies', async () => {
+  const { client, port, until } = await start(['--synchronous-group', 'g 1 2']);
+  const second = await start(['--synchronous-group', 'g 2 2', '--replicaof', `127.0.0.1 ${port}`]);
+  const [writer, other] = [await client(), await client()];
+  await writer.send('SET', 'big', BIG);
+  process.kill(second.server.pid, 'SIGSTOP');
+  const { bytesRead } = writer.stream;
+  const replies = writer.pipeline([
+    ['INCR', 'n'],
+    ['GET', 'big'],
+  ]);
+  await until('INFO replication', /group_held_bytes:\d{7}/);
+  await expectEcho(other);
+  expect(writer.stream.bytesRead).toBe(bytesRead);
+  process.kill(second.server.pid, 'SIGCONT');
+  expect((await replies).map(({ raw }) => raw.length)).toEqual([4, BIG.length + 12]);
+});
