@@ -50,7 +50,7 @@ function need({ group, offer, own, seats, source, term }: Leader): string {
     : 'all members to follow it, because it has not been in a term since it started or lost its data';
   const cure =
     others.length < group.size - 1
-      ? ' If one is lost for good, start an empty server in its seat.'
+      ? ' If one is lost for good, start an empty server in its seat, which may lose writes.'
       : '';
   return `The master needs ${quorum}.${cure}`;
 }
