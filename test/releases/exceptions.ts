@@ -97,4 +97,5 @@ export const HANGING_FILE = 'cli/warm-up.test.ts';
 
 /** cli/forms.test.ts reads today's list of directives, and needs a value for each new one that takes text. */
 export const NEWER_VALUES = `emulate: '', 'requirepass-file': '', 'masterauth-file': '',
-  'http-token-file': '', 'tls-key-file-pass-file': '', 'tls-client-key-file-pass-file': '',`;
+  'http-token-file': '', 'tls-key-file-pass-file': '', 'tls-client-key-file-pass-file': '',
+  'synchronous-group': '',`;
