@@ -1,4 +1,4 @@
-/** The replication counters of INFO stats. CONFIG RESETSTAT resets them. */
+/** The replication counters of INFO. CONFIG RESETSTAT resets them. */
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
 import { RateSampler } from '../server/rate-sampler.js';
 import { RecentEvents } from '../server/recent-events.js';
@@ -17,6 +17,11 @@ export class ReplicationCounters {
   /** In bytes per second. */
   readonly inputRate = new RateSampler();
   readonly outputRate = new RateSampler();
+  /** In a synchronous group: how often a client's output has waited, and for how long in total. */
+  groupWaits = 0;
+  groupWaitMicros = DOUBLE_FIELD;
+  /** Clients that were closed because their output was not confirmed. */
+  groupClosedClients = 0;
 
   constructor() {
     this.reset();
@@ -38,5 +43,8 @@ export class ReplicationCounters {
     this.outputBytes = 0;
     this.inputRate.reset();
     this.outputRate.reset();
+    this.groupWaits = 0;
+    this.groupWaitMicros = 0;
+    this.groupClosedClients = 0;
   }
 }

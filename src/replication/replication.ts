@@ -222,7 +222,8 @@ export class Replication implements ReplicationApi, ServerPart {
   private makeMembership(): Membership {
     const { applier, failover, history, link, parts, replicas, restart, role, stream } = this;
     applier.onPositionLost = () => this.member?.lostPosition();
-    const own = { applier, failover, history, link, replicas, restart, role, stream };
+    const { counters } = this;
+    const own = { applier, counters, failover, history, link, replicas, restart, role, stream };
     const roles = { lead: () => this.lead(), promote: () => this.promote() };
     return new Membership({ ...parts, ...own, ...roles }, parts.disk);
   }

@@ -1,8 +1,10 @@
 /** The lines of INFO replication that only a member of a synchronous group has. */
+import type { ReplicationCounters } from '../../replication/counters.js';
+import type { Leadership } from '../../replication/group/leadership.js';
 import type { Member } from '../../replication/group/member.js';
 import { asInfoText, type InfoLines } from './context.js';
 
-export function groupLines(out: InfoLines, member: Member): void {
+export function groupLines(out: InfoLines, member: Member, counters: ReplicationCounters): void {
   const { fileError, group, leadership, own, waitReason } = member;
   out.add('group_name', group.name);
   out.add('group_seat', group.seat);
@@ -15,9 +17,24 @@ export function groupLines(out: InfoLines, member: Member): void {
     out.add('group_term', leader.term);
     out.add('group_serving', commands.isServing ? 1 : 0);
     out.add('group_acknowledging_members', leadership.acknowledging);
+    for (let seat = 1; seat <= group.size; seat++)
+      if (seat !== group.seat) out.add(`group_member${seat}`, memberText(leadership, seat));
     out.add('group_confirmed_offset', leader.confirmed);
     out.add('group_held_bytes', held?.bytes ?? 0);
+    out.add('group_waits', counters.groupWaits);
+    out.add('group_wait_usec', Math.round(counters.groupWaitMicros));
+    out.add('group_instantaneous_wait_usec', Math.round(held?.recentWaitMicros ?? 0));
+    out.add('group_closed_clients', counters.groupClosedClients);
   }
   if (waitReason !== undefined) out.add('group_waiting', asInfoText(waitReason));
   if (fileError !== undefined) out.add('group_file_error', asInfoText(fileError));
+}
+
+function memberText(leadership: Leadership, number: number): string {
+  const seat = leadership.leader.seats.find(({ report }) => report.seat === number);
+  if (seat === undefined) return 'state=absent';
+  const { acknowledged, link, report } = seat;
+  const intact = Number(acknowledged !== undefined || report.isIntact);
+  const { host, port } = link.address;
+  return `state=${leadership.stateOf(seat)},intact=${intact},ip=${asInfoText(host)},port=${port}`;
 }

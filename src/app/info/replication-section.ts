@@ -31,7 +31,7 @@ export const replicationSection: InfoSection = {
       out.add('writers_slowed_milliseconds', Math.floor(waitedMs));
     }
     if (replication.lostData.isYielding) out.add('master_yielding', 1);
-    if (replication.member !== undefined) groupLines(out, replication.member);
+    if (replication.member !== undefined) groupLines(out, replication.member, replication.counters);
     out.add('master_failover_state', replication.failover.state);
     out.add('master_replid', history.id);
     out.add('master_replid2', history.id2);

@@ -1,7 +1,8 @@
 /**
  * Admits the commands of a group's master. A data command reads or writes the data set, directly or in a
  * script or transaction. It runs only while the group can confirm it, and its output is held until then.
- * Otherwise it waits unexecuted for `synchronous-timeout`, and then gets NOREPLICAS.
+ * Otherwise it waits unexecuted for `synchronous-timeout`, and then gets NOREPLICAS. Its connection is
+ * closed after that, because most clients ask the Sentinels for the master only when they connect.
  */
 import type { Args } from '../../resp/args.js';
 import type { Clock } from '../../server/api/clock.js';
@@ -23,12 +24,6 @@ export interface DataCommandsParts {
   isWorthReplacing(): boolean;
 }
 
-interface Wait {
-  readonly sinceMs: number;
-  /** The client's total input when it was refused. The rest of that pipeline does not wait again. */
-  refusedAtBytes: number | undefined;
-}
-
 const DATA = CommandBit.Write | CommandBit.Readonly;
 const CHANGES_ROLE = new Set(['replicaof', 'slaveof']);
 /** The transaction's writes would reach neither the old master's stream nor the new one's. */
@@ -42,7 +37,9 @@ export function isDataCommand(command: Command): boolean {
 export class DataCommands implements GroupGate {
   /** Set while the master serves. */
   private held: HeldOutput | undefined = undefined;
-  private readonly waits = new Map<Client, Wait>();
+  /** Since when each client has waited. The rest of its pipeline does not wait again. */
+  private readonly waits = new Map<Client, number>();
+  private refused: Client[] = [];
 
   constructor(private readonly parts: DataCommandsParts) {}
 
@@ -78,7 +75,8 @@ export class DataCommands implements GroupGate {
     const { held } = this;
     // A client that is blocked on keys cannot also be postponed.
     const canWait = client.blockedBy === undefined;
-    if (held === undefined) return canWait ? this.wait(client) : { error: this.error };
+    if (held === undefined)
+      return canWait && this.mayWait(client) ? 'postponed' : this.refuse(client);
     // A read's PING would move the offset for which a failover or a shutdown waits.
     if (canWait && this.parts.pauses.isPaused('writes')) return 'postponed';
     held.markCommand(client);
@@ -88,29 +86,33 @@ export class DataCommands implements GroupGate {
   /** Called on each run of the cron: retries the commands whose time is over. */
   cron(): void {
     let isAnyDue = false;
-    for (const [client, wait] of this.waits) {
-      if (client.closed || (wait.refusedAtBytes !== undefined && client.input.bytes === 0))
-        this.waits.delete(client);
-      else isAnyDue ||= wait.refusedAtBytes === undefined && this.isOver(wait);
+    for (const client of this.waits.keys()) {
+      if (client.closed) this.waits.delete(client);
+      else isAnyDue ||= !this.mayWait(client);
     }
     if (isAnyDue) this.parts.pauses.release();
   }
 
-  private wait(client: Client): 'postponed' | { error: string } {
-    const { totalBytesIn } = client;
-    let wait = this.waits.get(client);
-    if (wait === undefined || (wait.refusedAtBytes ?? totalBytesIn) !== totalBytesIn) {
-      wait = { sinceMs: this.parts.clock.monotonicNow(), refusedAtBytes: undefined };
-      this.waits.set(client, wait);
+  /** Called at the end of a turn, when the rest of a pipeline has been refused too. */
+  closeRefused(): void {
+    if (this.refused.length === 0) return;
+    for (const client of this.refused) {
+      this.waits.delete(client);
+      client.close(true);
     }
-    if (!this.isOver(wait)) return 'postponed';
-    wait.refusedAtBytes = totalBytesIn;
-    return { error: this.error };
+    this.refused = [];
   }
 
-  private isOver({ sinceMs }: Wait): boolean {
+  private mayWait(client: Client): boolean {
     const { clock, config } = this.parts;
-    return clock.monotonicNow() - sinceMs >= config.values['synchronous-timeout'];
+    const nowMs = clock.monotonicNow();
+    if (!this.waits.has(client)) this.waits.set(client, nowMs);
+    return nowMs - this.waits.get(client)! < config.values['synchronous-timeout'];
+  }
+
+  private refuse(client: Client): { error: string } {
+    if (this.refused.at(-1) !== client) this.refused.push(client);
+    return { error: this.error };
   }
 
   private get error(): string {

@@ -13,9 +13,11 @@ import Denque from 'denque';
 import type { Clock } from '../../server/api/clock.js';
 import type { Client } from '../../server/clients/client.js';
 import type { OutputMark } from '../../server/clients/client-output.js';
+import type { ReplicationCounters } from '../counters.js';
 
 export interface HeldOutputParts {
   readonly clock: Pick<Clock, 'monotonicNow'>;
+  readonly counters: ReplicationCounters;
   readonly history: { readonly offset: number };
   /** Appends a PING to the stream. */
   ping(): void;
@@ -52,6 +54,10 @@ export class HeldOutput {
   /** The latest offset that has waited too long. */
   private overdue = NONE;
   private slowed: Client[] = [];
+  /** The mean wait between the last two calls of `sample`, in µs. */
+  recentWaitMicros = 0;
+  private unsampledWaits = 0;
+  private unsampledMicros = 0;
 
   constructor(private readonly parts: HeldOutputParts) {
     this.batchedOffset = this.confirmed = parts.history.offset;
@@ -96,9 +102,25 @@ export class HeldOutput {
     const { history } = this.parts;
     this.confirmed = Math.max(this.confirmed, confirmed);
     while (!batches.isEmpty() && batches.peekFront()!.offset <= confirmed)
-      for (const mark of batches.shift()!.marks) lift(mark);
+      this.releaseBatch(batches.shift()!);
     if (confirmed >= this.overdue) this.overdue = NONE;
     if (this.slowed.length > 0 && history.offset - confirmed <= WINDOW_BYTES) this.resumeSlowed();
+  }
+
+  private releaseBatch({ atMs, marks }: Batch): void {
+    const { clock, counters } = this.parts;
+    const micros = marks.length * (clock.monotonicNow() - atMs) * 1000;
+    counters.groupWaits += marks.length;
+    counters.groupWaitMicros += micros;
+    this.unsampledWaits += marks.length;
+    this.unsampledMicros += micros;
+    for (const mark of marks) lift(mark);
+  }
+
+  /** Called once a second. */
+  sample(): void {
+    this.recentWaitMicros = this.unsampledMicros / (this.unsampledWaits || 1);
+    this.unsampledWaits = this.unsampledMicros = 0;
   }
 
   /** Whether an offset has waited too long, and is still unconfirmed. Its clients may be gone. */
@@ -116,7 +138,7 @@ export class HeldOutput {
     while (!batches.isEmpty() && batches.peekFront()!.atMs < ms) {
       const { marks, offset } = batches.shift()!;
       this.overdue = offset;
-      count += close(marks);
+      count += this.close(marks);
     }
     if (this.isOverdue) this.resumeSlowed();
     return count;
@@ -124,7 +146,7 @@ export class HeldOutput {
 
   /** The term has ended, so nothing more can be confirmed. @returns the number of closed clients */
   abandon(): number {
-    const count = close(this.takeMarks());
+    const count = this.close(this.takeMarks());
     this.resumeSlowed();
     return count;
   }
@@ -153,6 +175,14 @@ export class HeldOutput {
     return marks;
   }
 
+  /** No reply can say that a command may or may not survive. A closed connection does. */
+  private close(marks: readonly Mark[]): number {
+    const clients = new Set(marks.map(({ client }) => client).filter(({ closed }) => !closed));
+    for (const client of clients) client.closeAsap();
+    this.parts.counters.groupClosedClients += clients.size;
+    return clients.size;
+  }
+
   private resumeSlowed(): void {
     for (const client of this.slowed) this.parts.resumeInput(client);
     this.slowed = [];
@@ -164,11 +194,4 @@ function lift({ client, next }: Mark): void {
   output.queue.heldFrom = next === undefined ? Number.POSITIVE_INFINITY : next.from;
   if (next === undefined) output.lastMark = undefined;
   client.flushQueue();
-}
-
-/** No reply can say that a command may or may not survive. A closed connection does. */
-function close(marks: readonly Mark[]): number {
-  const clients = new Set(marks.map(({ client }) => client).filter(({ closed }) => !closed));
-  for (const client of clients) client.closeAsap();
-  return clients.size;
 }

@@ -126,6 +126,7 @@ export class Leadership {
   /** Called at the end of a turn, when its changes are in the stream. */
   endTurn(mayStep: boolean): void {
     const { commands, leader } = this;
+    commands.closeRefused();
     // A suspended script has changes that are not in the stream yet.
     if (!this.parts.propagation.isInUnit) this.held?.closeBatch();
     // A message may show nothing that is unconfirmed.
@@ -151,6 +152,7 @@ export class Leadership {
 
   /** Called once a second. */
   keepAlive(): void {
+    this.held?.sample();
     for (const link of [...this.links.values()]) link.keepAlive(() => this.reason);
     const reason = this.commands.isServing ? undefined : this.reason;
     if (reason === this.logged) return;
@@ -162,7 +164,13 @@ export class Leadership {
 
   /** The members that have caught up in this term, and have lately been heard. */
   get acknowledging(): number {
-    return this.leader.seats.filter((seat) => acknowledges(seat) && seat.link.isAlive).length;
+    return this.leader.seats.filter((seat) => this.stateOf(seat) === 'acknowledging').length;
+  }
+
+  stateOf(seat: Seat<MemberLink>): 'acknowledging' | 'syncing' | 'waiting' | 'silent' {
+    if (!seat.link.isAlive) return 'silent';
+    if (acknowledges(seat)) return 'acknowledging';
+    return seat.admittedAt !== undefined || seat === this.leader.source ? 'syncing' : 'waiting';
   }
 
   /** Whom the master waits for, and why. */
@@ -186,11 +194,12 @@ export class Leadership {
   // ---- the effects of the rules
 
   private beginTerm(): void {
-    const { clients, clock, history, log } = this.parts;
+    const { clients, clock, counters, history, log } = this.parts;
     const { term } = this.leader;
     this.parts.promote();
     const resumeInput = (client: Client) => clients.resumeLater(client);
-    this.hold(new HeldOutput({ clock, history, resumeInput, ping: () => void this.ping() }));
+    const ping = () => void this.ping();
+    this.hold(new HeldOutput({ clock, counters, history, ping, resumeInput }));
     log.notice(`Term ${term} of the synchronous group begins at offset ${history.offset}.`);
   }
 

@@ -11,6 +11,7 @@ import type { Execution } from '../../server/execution/execution.js';
 import type { Gate } from '../../server/execution/gate.js';
 import type { Persistence } from '../../server/persistence/persistence.js';
 import type { Propagation } from '../../server/propagation/propagation.js';
+import type { ReplicationCounters } from '../counters.js';
 import type { Failover } from '../failover.js';
 import type { History } from '../history.js';
 import type { Replicas } from '../master/replicas.js';
@@ -26,6 +27,7 @@ export interface MemberParts {
   readonly clients: Clients;
   readonly clock: Clock;
   readonly config: Config;
+  readonly counters: ReplicationCounters;
   readonly execution: Execution;
   readonly failover: Failover;
   readonly gate: Gate;

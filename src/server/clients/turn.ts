@@ -158,6 +158,7 @@ export class Turn {
     this.spare = due;
     let sent = 0;
     let kept = 0;
+    let unconfirmed = 0;
     for (let i = 0; i < dueCount; i++) {
       const client = due[i]!;
       due[i] = undefined;
@@ -166,10 +167,12 @@ export class Turn {
         kept++;
         continue;
       }
-      sent += client.flush();
+      const bytes = client.flush();
+      sent += bytes;
+      if (bytes === 0 && client.output.lastMark !== undefined) unconfirmed++;
       if (onSent !== undefined) onSent(client);
     }
-    stats.writesProcessed += dueCount - kept;
+    stats.writesProcessed += dueCount - kept - unconfirmed;
     stats.netOutputBytes += sent;
     this.kept = kept;
     if (this.messages.bytes > 0 || this.listeners.length > 0) this.sendMessages();

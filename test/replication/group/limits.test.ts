@@ -84,12 +84,15 @@ test('after synchronous-timeout, held clients are closed and a pipeline waits on
     '+QUEUED',
     aborted,
   ]);
-  late.send('INCR n');
+  // A client asks the Sentinels for the master only when it connects.
+  expect(late.isClosed).toBe(true);
+  const next = master.connect().send('INCR n');
   await pass(0.5);
-  expect([late.replies, master.text('n')]).toEqual([[], '1']);
+  expect([next.replies, master.text('n')]).toEqual([[], '1']);
   release();
   await pass(0.1);
-  expect(late.replies).toEqual([':2']);
+  expect([next.replies, next.isClosed]).toEqual([[':2'], false]);
+  expect(master.field('group_closed_clients')).toBe('1');
   await master.logs('The synchronous group serves again.');
 });
 

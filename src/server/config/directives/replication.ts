@@ -148,14 +148,12 @@ export const replicationDirectives = {
       'Makes the server a member of a group whose master replies only after another member has the ' +
       "data. The arguments are the group's name, this member's seat, and the number of members, " +
       'which is 3 or 2.',
-    hidden: true,
     denyWhileLoading: true,
     appliesLast: true,
   }),
   'synchronous-timeout': integer({ min: 1, max: INT_MAX }, 5000, {
     unit: 'milliseconds',
     about: 'Milliseconds that a client of a synchronous group waits for another member.',
-    hidden: true,
   }),
   'replica-announce-ip': optionalText({
     alias: 'slave-announce-ip',

@@ -1,0 +1,44 @@
+/** What INFO says about the other members, and about the time that replies wait. */
+import { expect, test } from 'vitest';
+import { group } from './rig.js';
+
+test('a master has a line for each other seat', async () => {
+  const { master, second, third, withhold } = await group(3);
+  expect(master.field('group_member1')).toBeUndefined();
+  expect(master.field('group_member2')).toBe('state=acknowledging,intact=1,ip=10.0.0.2,port=6379');
+  third.dies(false);
+  await master.shows('group_member3', 'state=absent');
+  await second.restart(() => second.wipe());
+  await master.shows('group_member2', 'state=waiting,intact=0,ip=10.0.0.2,port=6379');
+  withhold();
+  await master.shows('group_member2', 'state=absent');
+});
+
+test('a member that is cut off is silent, and one that receives a snapshot is syncing', async () => {
+  const { master, release, second, withhold } = await group(3);
+  withhold();
+  await master.shows('group_member2', 'state=silent,intact=1,ip=10.0.0.2,port=6379');
+  release();
+  await second.restart(() => second.wipe());
+  await master.shows('group_member2', 'state=syncing,intact=0,ip=10.0.0.2,port=6379');
+});
+
+test('the waits of replies are counted, and each reply is written once', async () => {
+  const { master, pass, release, until, withhold } = await group(3);
+  const [one, two] = [await master.prepared('PING'), await master.prepared('CONFIG RESETSTAT')];
+  await pass(1);
+  withhold();
+  const writes = () => Number(master.field('total_writes_processed'));
+  const before = writes();
+  for (const connection of [one, two]) connection.send('GET k');
+  await pass(0.2);
+  expect([master.field('group_waits'), writes()]).toEqual(['0', before]);
+  release();
+  await until(() => master.field('group_instantaneous_wait_usec') !== '0');
+  expect([master.field('group_waits'), writes()]).toEqual(['2', before + 2]);
+  expect(Number(master.field('group_wait_usec')) / 1e6).toBeCloseTo(0.4, 1);
+  expect(Number(master.field('group_instantaneous_wait_usec')) / 1e6).toBeCloseTo(0.2, 1);
+  await master.shows('group_instantaneous_wait_usec', '0');
+  await master.ask('CONFIG RESETSTAT');
+  expect([master.field('group_waits'), master.field('group_wait_usec')]).toEqual(['0', '0']);
+});
