@@ -23,7 +23,7 @@ const PING = encodeRequest('ping');
 /** A refused server tries again within a second, so an older refusal has been resolved. */
 const REFUSAL_MS = 3000;
 const UNDOES_RESTORE =
-  "That data supersedes this server's. If you meant to restore or import a file, give the group a new name.";
+  "That data supersedes this server's. If you meant to restore a backup, do that with the mode switched off: see docs/synchronous-groups.md.";
 
 export class Leadership {
   readonly leader: Leader<MemberLink>;

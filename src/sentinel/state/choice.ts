@@ -42,6 +42,8 @@ function isFit({ nowMs, periods }: SentinelView, replica: DataServer): boolean {
     return false;
   // The replica that kept its data may have been promoted by a leader that then failed.
   if (master.report.isYielding && !report.keepsData && report.role === 'slave') return false;
+  // It would serve without the group's promise, and the members would refuse to follow it.
+  if (!report.isMember && group.isSynchronous) return false;
   // A master hands over only to a server that is replicating it.
   if (group.failover?.cause === 'coordinated' && (report.role !== 'slave' || !report.isLinkUp))
     return false;

@@ -169,13 +169,13 @@ export class Failovers {
 
   /** Whether the master answers, but waits for a successor that is down or has lost its data. */
   private hasLostSuccessor({ master, replicas }: Group): boolean {
-    const { infos, view } = this.parts;
+    const { view } = this.parts;
     if (!master.isReachable) return false;
     if (view.nowMs - master.reportMs > 2 * view.periods['ping-period']) return false;
     // A replica that has left this master shows that the successor took over before it failed.
-    if (replicas.some((replica) => replica.isWorking && !infos.follows(replica, master)))
+    if (replicas.some((replica) => replica.isWorking && !view.follows(replica, master)))
       return false;
-    const successor = replicas.find((replica) => infos.follows(master, replica));
+    const successor = replicas.find((replica) => view.follows(master, replica));
     if (successor === undefined) return false;
     if (successor.isSdown) return master.report.isHandingOver;
     // It has restarted empty before its new role was saved, so each now replicates the other.
@@ -232,7 +232,7 @@ export class Failovers {
     if (promoted.report.role !== 'master' || promoted.reportMs < stateMs) return false;
     if (cause !== 'coordinated' || isAccepted) return true;
     // The reply to FAILOVER may have been lost with its connection.
-    return master.roleMs >= stateMs && this.parts.infos.follows(master, promoted);
+    return master.roleMs >= stateMs && this.parts.view.follows(master, promoted);
   }
 
   /**
@@ -302,25 +302,30 @@ export class Failovers {
   }
 
   private noteProgress(replica: DataServer, promoted: DataServer): void {
-    const { infos, view } = this.parts;
-    if (replica.reconf === 'sent' && infos.follows(replica, promoted)) {
+    const { view } = this.parts;
+    if (replica.reconf === 'sent' && view.follows(replica, promoted)) {
       replica.reconf = 'inprog';
       view.event('notice', '+slave-reconf-inprog', replica);
     }
-    if (replica.reconf === 'inprog' && replica.report.isLinkUp) {
+    // A member's link may stay down until the old master follows too, which it does after the failover.
+    if (replica.reconf === 'inprog' && (replica.report.isLinkUp || replica.report.isMember)) {
       replica.reconf = 'done';
       view.event('notice', '+slave-reconf-done', replica);
     }
     if (replica.reconf === 'sent' && this.isSlaveOfLost(replica)) replica.reconf = undefined;
   }
 
-  /** Reconfigures replicas to follow the new master, at most `parallel-syncs` at a time. */
+  /**
+   * Reconfigures replicas to follow the new master, at most `parallel-syncs` at a time. The members of a
+   * synchronous group do not wait for their turn, because the master serves nobody without them.
+   */
   private reconfigureNext(replicas: readonly DataServer[], promoted: DataServer): void {
     const { view } = this.parts;
     const underWay = () =>
       replicas.filter(({ reconf }) => reconf === 'sent' || reconf === 'inprog').length;
     for (const replica of replicas) {
-      if (underWay() >= promoted.group.options['parallel-syncs']) return;
+      if (underWay() >= promoted.group.options['parallel-syncs'] && !replica.report.isMember)
+        continue;
       if (replica.reconf === undefined && !replica.isSdown)
         this.repoint(replica, promoted, '+slave-reconf-sent');
       else if (

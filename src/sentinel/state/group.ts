@@ -96,6 +96,9 @@ export class DataServer extends Instance {
   rebootMs = 0;
   /** Until when a master that has restarted is polled often, because it may yet yield. */
   hurriedUntilMs = 0;
+  /** A group's master: whether it has had a member, and since when the other two could replace it. */
+  hasHadMember = false;
+  replaceableMs = 0;
   isScriptKillSent = false;
   /**
    * During a failover: the progress of this replica's reconfiguration, and when SLAVEOF was sent.
@@ -178,6 +181,8 @@ export class Group {
   attemptMs = 0;
   /** The `attemptMs` for which "Next failover delay" has been logged. */
   toldAttemptMs = 0;
+  /** Whether the servers form a synchronous group. Undefined until a master or a member has reported. */
+  isSynchronous: boolean | undefined = undefined;
 
   constructor(
     readonly name: string,

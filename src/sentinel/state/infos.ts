@@ -2,7 +2,7 @@
  * Polls servers with INFO, to discover replicas and to fix those with the wrong role or master.
  * Redis: `sentinelRefreshInstanceInfo`.
  */
-import type { DataServer } from './group.js';
+import type { DataServer, Group } from './group.js';
 import type { Links } from './links.js';
 import type { Members } from './members.js';
 import { parseReport, type Report } from './report.js';
@@ -29,15 +29,21 @@ export class Infos {
   /** Called on each tick. */
   check(server: DataServer): void {
     const { nowMs, periods } = this.view;
-    const { askedMs, instanceLink, group, kind, report } = server;
-    const isHurried =
-      kind === 'master'
-        ? report.isYielding || nowMs < server.hurriedUntilMs || group.hasLostLeader
-        : group.master.isSdown || group.failover !== undefined || report.linkDownMs !== 0;
-    const periodMs = report.role !== kind || isHurried ? HURRIED_MS : Infinity;
+    const { askedMs, instanceLink } = server;
+    const periodMs = this.isHurried(server) ? HURRIED_MS : Infinity;
     // After a reconnect, the server may be a new process.
     const isNew = askedMs < (instanceLink.commands?.createdMs ?? 0);
     if (isNew || nowMs - askedMs > Math.min(periodMs, periods['info-period'])) this.ask(server);
+  }
+
+  private isHurried({ group, hurriedUntilMs, kind, report }: DataServer): boolean {
+    const { failover, master } = group;
+    if (report.role !== kind) return true;
+    if (kind === 'slave')
+      return master.isSdown || master.report.isStalled || !!failover || report.linkDownMs !== 0;
+    // Only INFO shows that a group's master has lost its members.
+    if (report.isMember || report.isYielding) return true;
+    return this.view.nowMs < hurriedUntilMs || group.hasLostLeader;
   }
 
   /**
@@ -72,6 +78,10 @@ export class Infos {
         server.rebootMs = view.nowMs;
     }
     server.runId = report.runId;
+    server.hasHadMember ||= report.isMember && !report.isStalled;
+    // The master joins a synchronous group last, and leaves it first.
+    if (kind === 'master') group.isSynchronous = report.isMember;
+    else if (report.isMember) group.isSynchronous ??= true;
     // This Sentinel's last attempt knew nothing of the handover.
     if (report.isHandingOver && !before.isHandingOver && group.vote.leader === view.myId)
       group.endAttempt(view.nowMs);
@@ -116,22 +126,29 @@ export class Infos {
   private repair(replica: DataServer): void {
     const { view } = this;
     const { nowMs, periods } = view;
-    const { failover, master, options } = replica.group;
+    const { failover, master } = replica.group;
     const isSane =
       master.isWorking &&
       master.report.role === 'master' &&
       nowMs - master.reportMs < 2 * periods['info-period'];
-    if (!isSane || failover !== undefined || this.follows(replica, master)) return;
+    if (!isSane || failover !== undefined || view.follows(replica, master)) return;
     const isMaster = replica.report.role === 'master';
-    const timeoutMs =
-      isMaster || replica.report.isHandingOver
-        ? HELLO_PERIODS * periods['publish-period']
-        : options['failover-timeout'];
     const waitedMs = nowMs - Math.max(replica.followsMs, replica.sdownSinceMs);
-    if (!this.isReplacedMaster(replica) && (replica.isSdown || waitedMs <= timeoutMs)) return;
+    const isDue = !replica.isSdown && waitedMs > this.repairDelayMs(replica);
+    if (!isDue && !this.isReplacedMaster(replica)) return;
     replica.followsMs = nowMs;
     this.links.sendSlaveOf(replica, master.address);
     view.event('notice', isMaster ? '+convert-to-slave' : '+fix-slave-config', replica);
+  }
+
+  private repairDelayMs({ group, report }: DataServer): number {
+    const helloMs = this.view.periods['publish-period'];
+    // Neither serves, so the repair can cost nothing, and the master waits for this member.
+    const isIdleMember = report.isMember && (report.role === 'slave' || report.isStalled);
+    if (isIdleMember && group.master.report.isStalled && this.knowsLatestMaster(group))
+      return helloMs;
+    if (report.role === 'master' || report.isHandingOver) return HELLO_PERIODS * helloMs;
+    return group.options['failover-timeout'];
   }
 
   /**
@@ -139,20 +156,19 @@ export class Infos {
    * chosen it. All writes that it accepts will be lost, so it is demoted without the usual wait.
    */
   private isReplacedMaster({ followsMs, group, report, roleMs }: DataServer): boolean {
-    const { nowMs, periods } = this.view;
-    const { configEpoch, majority, master, peers, vote } = group;
     // A repair has been tried or postponed since it reported this role.
     if (report.role !== 'master' || followsMs !== roleMs) return false;
-    if (report.replicationId === undefined || report.replicationId !== master.report.formerId)
-      return false;
+    const { formerId } = group.master.report;
+    return (
+      formerId !== undefined && report.replicationId === formerId && this.knowsLatestMaster(group)
+    );
+  }
+
+  /** Whether this Sentinel hears a majority, and knows of no election since the present master's. */
+  private knowsLatestMaster({ configEpoch, majority, peers, vote }: Group): boolean {
+    const { nowMs, periods } = this.view;
     const sinceMs = nowMs - 2 * periods['publish-period'];
     const heard = peers.filter(({ helloMs, isWorking }) => isWorking && helloMs > sinceMs);
     return vote.epoch <= configEpoch && heard.length + 1 >= majority;
-  }
-
-  /** Whether the server's last INFO shows it as a replica of `master`. */
-  follows({ report }: DataServer, master: DataServer): boolean {
-    if (report.role !== 'slave' || report.master === undefined) return false;
-    return this.view.addresses.areSame(report.master, master.address);
   }
 }

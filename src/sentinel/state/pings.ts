@@ -7,8 +7,8 @@
  *      ^─────────────────── a valid reply ───────────────────┘
  *
  * A master is also SDOWN if it has reported the replica role for too long, or has not answered PONG
- * within `master-reboot-down-after-period` of a restart (`isUnfit`). SDOWN does not change during
- * TILT.
+ * within `master-reboot-down-after-period` of a restart (`isUnfit`), or if the other members of its
+ * synchronous group cannot reach it (`isCutOff`). SDOWN does not change during TILT.
  *
  * `checkSdown` is Redis's `sentinelCheckSubjectivelyDown`, and `answered` is
  * `sentinelPingReplyCallback`. Differences from Redis 7.2:
@@ -74,7 +74,8 @@ export class Pings {
     const { view } = this;
     const { group } = instance;
     const isMaster = instance === group.master;
-    const isSdown = this.isSilent(instance) || (isMaster && this.isUnfit(group.master));
+    const isCutOff = isMaster && this.isCutOff(group.master);
+    const isSdown = isCutOff || this.isSilent(instance) || (isMaster && this.isUnfit(group.master));
     if (isSdown !== instance.isSdown) {
       instance.isSdown = isSdown;
       instance.isGone = false;
@@ -97,6 +98,24 @@ export class Pings {
       instanceLink.waitingSinceMs ||
       (instanceLink.commands === undefined ? instanceLink.validReplyMs : 0);
     return sinceMs !== 0 && this.view.nowMs - sinceMs > group.options['down-after-milliseconds'];
+  }
+
+  /**
+   * Whether a group's master has long been without a member, although both others are intact and try to
+   * follow it. It serves nobody, and they can serve without it.
+   */
+  private isCutOff(master: DataServer): boolean {
+    const { view } = this;
+    const { nowMs } = view;
+    const { options, replicas } = master.group;
+    const isReady = (replica: DataServer) =>
+      replica.isWorking && replica.report.isIntact && view.follows(replica, master);
+    const isReplaceable = master.report.isStalled && replicas.filter(isReady).length >= 2;
+    master.replaceableMs = isReplaceable ? master.replaceableMs || nowMs : 0;
+    // If the last failover has not helped, the next waits as after any other failed attempt.
+    const retryMs = master.hasHadMember ? 0 : 2 * options['failover-timeout'];
+    const timeoutMs = Math.max(options['down-after-milliseconds'], retryMs);
+    return isReplaceable && nowMs - master.replaceableMs > timeoutMs;
   }
 
   /**

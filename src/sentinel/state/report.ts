@@ -12,6 +12,11 @@ export interface Report {
   /** `replica-refuse-empty-master`: a master waits for a failover to a replica that keeps data. */
   readonly isYielding: boolean;
   readonly keepsData: boolean;
+  /** Whether it is a member of a synchronous group, and certain to have all that it has confirmed. */
+  readonly isMember: boolean;
+  readonly isIntact: boolean;
+  /** Whether it is a group's master with which no other member acknowledges or syncs. */
+  readonly isStalled: boolean;
   /** Whether FAILOVER has demoted it, and its successor has not answered. Its writes are paused. */
   readonly isHandingOver: boolean;
   /** A master's replication ID, and the one that it had before its promotion. */
@@ -33,6 +38,9 @@ export const NO_REPORT: Report = {
   replicas: [],
   isYielding: false,
   keepsData: false,
+  isMember: false,
+  isIntact: false,
+  isStalled: false,
   isHandingOver: false,
   replicationId: undefined,
   formerId: undefined,
@@ -45,15 +53,20 @@ export const NO_REPORT: Report = {
 };
 
 const REPLICA_LINE = /^slave\d+:ip=([^,\r\n]*),port=(\d+)/gm;
+const ACTIVE_MEMBER = /^group_member\d:state=(acknowledging|syncing)/m;
 
 /** @param before the server's previous report @returns undefined if INFO has no valid role */
 export function parseReport(info: string, before: Report): Report | undefined {
   const role = field(info, 'role');
   if (role !== 'master' && role !== 'slave') return undefined;
   const runId = field(info, 'run_id') ?? before.runId;
+  const isMember = field(info, 'group_name') !== undefined;
   const common = {
     runId,
     role,
+    isMember,
+    isIntact: field(info, 'group_intact') === '1',
+    isStalled: isMember && role === 'master' && !ACTIVE_MEMBER.test(info),
     isYielding: field(info, 'master_yielding') === '1',
     isHandingOver: field(info, 'master_failover_state') === 'failover-in-progress',
     replicationId: field(info, 'master_replid'),

@@ -5,7 +5,7 @@
 
 import { addressText } from '../../text/host-port.js';
 import { type Address, Addresses } from './addresses.js';
-import type { Group, Instance } from './group.js';
+import type { DataServer, Group, Instance } from './group.js';
 import type { LogLevel, Outside } from './outside.js';
 import { DEFAULT_PERIODS, DEFAULT_SETTINGS, type Periods, type Settings } from './settings.js';
 import { Tilt } from './tilt.js';
@@ -83,6 +83,12 @@ export class SentinelView {
         `Names such as '${host}' are ignored without 'sentinel resolve-hostnames yes'.`,
       );
     }
+  }
+
+  /** Whether the server's last INFO shows it as a replica of `master`. */
+  follows({ report }: DataServer, master: DataServer): boolean {
+    if (report.role !== 'slave' || report.master === undefined) return false;
+    return this.addresses.areSame(report.master, master.address);
   }
 
   // ---- events

@@ -138,7 +138,7 @@ test('a master warns when a fetch undoes a restore under the old name', async ()
   await master.ask('SAVE', 'APPEND k w');
   await master.restart();
   expect(await master.ask('GET k')).toBe('"vw"');
-  expect(master.output).toContain('If you meant to restore or import a file');
+  expect(master.output).toContain('If you meant to restore a backup');
 });
 
 test('only an intact member hides how long its link has been down', async () => {
