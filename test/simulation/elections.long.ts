@@ -10,6 +10,7 @@ import {
 } from './cluster/servers/scenario.js';
 import { clusterStates } from './cluster/states/scenario.js';
 import type { Fault } from './faults.js';
+import { sentinelGroup } from './group/under-sentinel.js';
 import { runSeeds } from './run-seeds.js';
 import { runScenario, type Scenario } from './scenario.js';
 import { sentinels } from './sentinel/scenario.js';
@@ -37,6 +38,7 @@ describeScenario(clusterReplicas, 40);
 describeScenario(definitions, 100);
 describeScenario(sentinels, 500);
 describeScenario(sentinelServers, 40);
+describeScenario(sentinelGroup, 40);
 
 it('The state machines of a cluster are deterministic for another seed', async () => {
   expect(await runScenario(clusterStates, 2)).toEqual(await runScenario(clusterStates, 2));

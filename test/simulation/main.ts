@@ -20,6 +20,7 @@ import { clusterStates } from './cluster/states/scenario.js';
 import { zoneRepair } from './cluster/states/zone.js';
 import { describeFault, drawFaults, type Fault, machineNames } from './faults.js';
 import { group } from './group/scenario.js';
+import { sentinelGroup } from './group/under-sentinel.js';
 import { persistence } from './persistence/scenario.js';
 import { replication } from './replication/scenario.js';
 import { type Bug, type Outcome, runScenario, type Scenario } from './scenario.js';
@@ -100,6 +101,7 @@ await runIfWanted(clusterReplicas);
 await runIfWanted(definitions);
 await runIfWanted(sentinels);
 await runIfWanted(sentinelServers);
+await runIfWanted(sentinelGroup);
 if (wanted.includes('cluster-cost')) {
   for (const nodes of (process.env['NODES'] ?? '50,100,200').split(',').map(Number))
     console.table([{ ...busCost(nodes, 15_000), ...zoneRepair(nodes, 15_000, 1) }]);

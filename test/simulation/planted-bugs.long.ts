@@ -11,6 +11,7 @@ import {
 } from './cluster/servers/scenario.js';
 import { clusterStates } from './cluster/states/scenario.js';
 import { group } from './group/scenario.js';
+import { sentinelGroup } from './group/under-sentinel.js';
 import { runSeeds } from './run-seeds.js';
 import type { Scenario } from './scenario.js';
 import { sentinels } from './sentinel/scenario.js';
@@ -36,3 +37,4 @@ findsBugs(clusterReplicas, 200);
 findsBugs(definitions, 100);
 findsBugs(sentinels, 5000);
 findsBugs(sentinelServers, 200);
+findsBugs(sentinelGroup, 100);

@@ -10,6 +10,7 @@ import {
 } from './cluster/servers/scenario.js';
 import { clusterStates } from './cluster/states/scenario.js';
 import { group } from './group/scenario.js';
+import { sentinelGroup } from './group/under-sentinel.js';
 import { persistence } from './persistence/scenario.js';
 import { replication } from './replication/scenario.js';
 import { runSeeds } from './run-seeds.js';
@@ -36,3 +37,4 @@ holds(clusterReplicas, 1);
 holds(definitions, 6);
 holds(sentinels, 50);
 holds(sentinelServers, 2);
+holds(sentinelGroup, 1);

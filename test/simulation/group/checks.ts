@@ -11,6 +11,7 @@
  */
 import { isAhead, type Position } from '../../../src/replication/group/state/position.js';
 import { Violation, type World } from '../world.js';
+import type { Clients } from './clients.js';
 import type { Machine, Step } from './machine.js';
 
 type Rule = 'D1' | 'D2' | 'D3' | 'D4' | 'D5';
@@ -60,18 +61,43 @@ export class GroupChecks {
     if (texts.length > 0) this.world.fail(new Violation(texts.join('\n')));
   }
 
-  /** Called with each new process. */
-  forget(machine: Machine): void {
-    this.highest.delete(machine);
-    this.idle.delete(machine);
+  /** D1, after the clients have read the final state. */
+  checkClients(clients: Clients): void {
+    const { problems, ...counts } = clients.check();
+    for (const [name, count] of Object.entries(counts)) this.count(name, count);
+    if (problems.length > 0) this.violate('D1', problems.join('\n'));
   }
 
-  noteLog(machine: Machine, line: string): void {
+  /** Checks a server after each event. @param prepare is called with each new process */
+  watch(machine: Machine, prepare: (machine: Machine) => void, onStep?: Machine['onStep']): void {
+    machine.onMade = () => {
+      // A server does not start on a failing disk.
+      machine.disk.heal();
+      this.highest.delete(machine);
+      this.idle.delete(machine);
+      prepare(machine);
+      machine.watch();
+    };
+    machine.onLog = (line) => {
+      this.noteLog(machine, line);
+      machine.noteLog(line);
+    };
+    machine.onStep = (step) => {
+      this.noteStep(machine, step);
+      onStep?.(step);
+    };
+    this.world.checks.push(() => {
+      machine.observe();
+      this.check(machine);
+    });
+  }
+
+  private noteLog(machine: Machine, line: string): void {
     for (const [name, text] of Object.entries(LOGGED)) if (line.includes(text)) this.count(name);
     if (LOSES_POSITION.test(line)) this.highest.delete(machine);
   }
 
-  noteStep(machine: Machine, step: Step): void {
+  private noteStep(machine: Machine, step: Step): void {
     const { host, server } = machine;
     const { group, leadership, own } = server.replication.member ?? {};
     if (step === 'fetch') this.count('fetches');
@@ -91,8 +117,7 @@ export class GroupChecks {
     if (group!.size === 3 && !hasIntactPair) this.count('termsOfAll');
   }
 
-  /** Called after each event. */
-  check(machine: Machine): void {
+  private check(machine: Machine): void {
     const { member } = machine;
     if (member === undefined) return;
     if (member.own.isBlank) this.blank.add(machine);

@@ -6,6 +6,7 @@ import type { Command } from '../../linearizability/operation.js';
 import type { Reply } from '../../support/resp-client.js';
 import { SERVER_PORT } from '../ports.js';
 import type { Draws } from '../random.js';
+import type { WholeServer } from '../whole-server.js';
 import type { Host } from '../world.js';
 import type { Machine } from './machine.js';
 import type { Script } from './script.js';
@@ -35,13 +36,19 @@ export class Operator {
     this.master = members[0];
   }
 
-  async send({ host }: Machine, ...commands: Command[]): Promise<Reply[] | undefined> {
+  async send({ host }: WholeServer, ...commands: Command[]): Promise<Reply[] | undefined> {
     const { script } = this;
     script.world.milestone(host, `is told: ${commands.join('; ').slice(0, 60)}`);
     const connection = script.connect(this.host, host);
     const replies = await script.send(connection, commands, PATIENCE_MS);
     connection.close();
     return replies;
+  }
+
+  async isServedBy(master: Machine): Promise<boolean> {
+    if (!master.isServing) return false;
+    const [reply] = (await this.send(master, ['INCR', 'probe'])) ?? [];
+    return reply?.kind === 'integer';
   }
 
   others(machine: Machine): Machine[] {
@@ -107,6 +114,17 @@ export class Operator {
     machine.dies(how === 'power');
     if (how === 'wipe') machine.wipe();
     return true;
+  }
+
+  /** Restarts a server on an empty disk. */
+  replace(machine: Machine, afterMs: number): void {
+    if (this.crash(machine, 'wipe')) machine.startsAfter(afterMs);
+  }
+
+  /** Cuts the power of all members. Each is back within `ms`. */
+  blackOut(ms: number): void {
+    for (const member of this.draws.shuffled(this.members))
+      if (this.crash(member, 'power')) member.startsAfter(this.draws.below(ms) + 1);
   }
 
   async shutDown(machine: Machine, isHasty: boolean): Promise<void> {

@@ -71,7 +71,7 @@ function layoutOf(seed: number) {
 }
 
 /** @returns a function that gives the directives of each server */
-function drawDirectives(draws: Draws): () => DirectiveOptions {
+export function drawDirectives(draws: Draws): () => DirectiveOptions {
   const files = draws.pick(['none', 'rdb', 'everysec', 'always', 'always']);
   const pingSeconds = draws.pick([1, 3]);
   return () => ({
@@ -131,27 +131,9 @@ class GroupRun {
 
   /** Connects a server to the checks. @returns what the faults see of it */
   private attach(machine: Machine): Target {
-    const { checks, operator, script, world } = this;
+    const { checks, operator, script } = this;
     const { disk, host } = machine;
-    machine.onMade = () => {
-      // A server does not start on a failing disk.
-      disk.heal();
-      checks.forget(machine);
-      this.plant(machine);
-      machine.watch();
-    };
-    machine.onLog = (line) => {
-      checks.noteLog(machine, line);
-      machine.noteLog(line);
-    };
-    machine.onStep = (step) => {
-      checks.noteStep(machine, step);
-      this.stage.noteStep(machine, step);
-    };
-    world.checks.push(() => {
-      machine.observe();
-      checks.check(machine);
-    });
+    checks.watch(machine, this.plant, (step) => this.stage.noteStep(machine, step));
     return {
       host,
       disk,
@@ -241,12 +223,9 @@ class GroupRun {
   private async undergo(machine: Machine, fault: Fault): Promise<void> {
     const { draws, operator, stage } = this;
     const { forMs, kind, size } = fault;
-    if (kind === 'restart') {
-      if (operator.crash(machine, 'wipe')) machine.startsAfter(forMs);
-    } else if (kind === 'blackout') {
-      for (const member of draws.shuffled(operator.members))
-        if (operator.crash(member, 'power')) member.startsAfter(draws.below(forMs) + 1);
-    } else if (kind === 'eio') {
+    if (kind === 'restart') operator.replace(machine, forMs);
+    else if (kind === 'blackout') operator.blackOut(forMs);
+    else if (kind === 'eio') {
       if (machine.isReady) machine.disk.errors = { operations: /^(write|rename)$/, chance: size };
     } else if (kind === 'stop') await operator.shutDown(machine, size < 0.5);
     else if (kind === 'failover') await operator.failOver(machine, size < 0.5);
@@ -289,7 +268,7 @@ class GroupRun {
         first,
         second,
       );
-      if (await this.serve(first, () => this.isServed(first))) checks.count('servedByTwo');
+      if (await this.serve(first, () => operator.isServedBy(first))) checks.count('servedByTwo');
       else this.blame('healing two intact members');
       mend();
     }
@@ -297,7 +276,8 @@ class GroupRun {
     const able = members.filter(({ member }) => !member || !hasOutsideKeys(member.own));
     const stays = draws.chance(0.5) && able.includes(operator.master);
     const master = stays ? operator.master : draws.pick(able);
-    if (!(await this.serve(master, () => this.isServed(master)))) return this.blame('healing');
+    if (!(await this.serve(master, () => operator.isServedBy(master))))
+      return this.blame('healing');
     await clients.stop();
     const states = () =>
       machines.map(({ isReady, server }) => isReady && server.replication.history.offset);
@@ -307,15 +287,7 @@ class GroupRun {
       checks.violate('D4', `the data differs, at the offsets ${states().join(', ')}`);
     if (!(await this.serve(master, () => clients.readAll(operator.host, master))))
       return this.blame('the clients have stopped');
-    const { problems, ...counts } = clients.check();
-    for (const [name, count] of Object.entries(counts)) checks.count(name, count);
-    if (problems.length > 0) checks.violate('D1', problems.join('\n'));
-  }
-
-  private async isServed(master: Machine): Promise<boolean> {
-    if (!master.isServing) return false;
-    const [reply] = (await this.operator.send(master, ['INCR', 'probe'])) ?? [];
-    return reply?.kind === 'integer';
+    checks.checkClients(clients);
   }
 
   /** Points all servers at `master`. @returns whether `isDone` has become true in time */

@@ -23,13 +23,18 @@ export class DataServer extends WholeServer {
 
   override start(): void {
     super.start();
-    const { config } = this.server;
-    config.rewriter = () => {
-      const { hosts } = this.host.world;
-      this.master = hosts.find(({ address }) => address === config.values.replicaof?.host);
-      return undefined;
-    };
+    saveRoleOnRewrite(this);
   }
+}
+
+/** Lets CONFIG REWRITE in the current process keep the role for the next. */
+export function saveRoleOnRewrite(machine: WholeServer): void {
+  const { config } = machine.server;
+  config.rewriter = () => {
+    const { hosts } = machine.host.world;
+    machine.master = hosts.find(({ address }) => address === config.values.replicaof?.host);
+    return undefined;
+  };
 }
 
 export class SentinelServer extends WholeServer {
@@ -57,6 +62,11 @@ export class SentinelServer extends WholeServer {
       this.file = writeDirectives(state.view).map(({ words }) => words);
       return true;
     };
+  }
+
+  /** The server that it names as the master. */
+  masterAmong<T extends WholeServer>(servers: readonly T[]): T {
+    return servers.find(({ host }) => host.address === this.group.currentMaster.address.host)!;
   }
 
   get group(): Group {

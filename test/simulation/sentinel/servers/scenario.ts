@@ -148,13 +148,9 @@ class DeploymentRun {
     this.faults.schedule(faults, BEGIN_US);
   }
 
-  private masterFor({ group }: SentinelServer): DataServer {
-    return this.data.find(({ host }) => host.address === group.currentMaster.address.host)!;
-  }
-
   private announced(leader: SentinelServer): void {
     const { cause, promoted } = leader.group.failover!;
-    const successor = this.masterFor(leader);
+    const successor = leader.masterAmong(this.data);
     const { replication, runId } = successor.server;
     // The leader cannot know of a restart or demotion since the last INFO.
     if (cause === 'coordinated' && runId === promoted!.runId && !replication.isReplica)
@@ -171,7 +167,7 @@ class DeploymentRun {
   private act(server: WholeServer, { atMs, forMs, kind }: Fault): void {
     const draws = this.world.draws(`${kind} at ${atMs}`);
     const leader = draws.pick(this.sentinels);
-    const master = this.masterFor(leader);
+    const master = leader.masterAmong(this.data);
     if (kind === 'restart') this.restart(server, draws, forMs);
     else if (kind === 'failback') {
       const downMs = 2 * DOWN_AFTER_MS;
@@ -223,14 +219,14 @@ class DeploymentRun {
       wellUs = amiss === undefined ? wellUs + LOOK_US : 0;
       if (amiss !== undefined && world.nowUs > endUs) world.fail(new Violation(`S8: ${amiss}`));
     }
-    this.checkWrites(this.masterFor(this.sentinels[0]));
+    this.checkWrites(this.sentinels[0].masterAmong(this.data));
   }
 
   private amiss(): string | undefined {
-    const master = this.masterFor(this.sentinels[0]);
+    const master = this.sentinels[0].masterAmong(this.data);
     for (const sentinel of this.sentinels) {
       const { group, host } = sentinel;
-      if (this.masterFor(sentinel) !== master) return `${host.name} names another master`;
+      if (sentinel.masterAmong(this.data) !== master) return `${host.name} names another master`;
       if (group.failover !== undefined) return `${host.name} is in ${group.failover.state}`;
     }
     for (const each of this.data) {
