@@ -1,6 +1,8 @@
 /** A machine for the manual's shell commands: its folders are temporary, and `systemctl` is a script. */
+import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { distFile } from '../support/dist.js';
 import type { Opened } from '../support/opened.js';
 import { findRedisServer } from '../support/real-redis.js';
@@ -58,8 +60,17 @@ export class Machine {
 
   /** Runs shell commands in which the folders of the manual are this machine's. */
   run(commands: string): string {
+    return execFileSync('sh', ['-ec', this.localize(commands)], this.options);
+  }
+
+  /** Like `run`, while the test's own clients continue. */
+  async runAsync(commands: string): Promise<string> {
+    return (await promisify(execFile)('sh', ['-ec', this.localize(commands)], this.options)).stdout;
+  }
+
+  private get options() {
     const env = { ...process.env, ...this.env, PATH: `${this.root}/bin:${process.env['PATH']}` };
-    return execFileSync('sh', ['-ec', this.localize(commands)], { encoding: 'utf8', env });
+    return { encoding: 'utf8', env } as const;
   }
 
   configure(...lines: string[]): void {

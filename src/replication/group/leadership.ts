@@ -98,7 +98,15 @@ export class Leadership {
   }
 
   private note(text: string): void {
-    this.refusal = { text, atMs: this.parts.clock.monotonicNow() };
+    const { clock, log } = this.parts;
+    // Without service, it is logged as part of the reason.
+    if (this.commands.isServing && this.recentRefusal === undefined) log.warning(text);
+    this.refusal = { text, atMs: clock.monotonicNow() };
+  }
+
+  private get recentRefusal(): string | undefined {
+    const { atMs = 0, text } = this.refusal ?? {};
+    return this.parts.clock.monotonicNow() - atMs < REFUSAL_MS ? text : undefined;
   }
 
   isMember(client: Client): boolean {
@@ -175,13 +183,10 @@ export class Leadership {
 
   /** Whom the master waits for, and why. */
   get reason(): string {
-    const { refusal } = this;
-    const { clock, replicas } = this.parts;
-    const isRecent = refusal !== undefined && clock.monotonicNow() - refusal.atMs < REFUSAL_MS;
-    const outsiders = [...replicas.all()]
+    const outsiders = [...this.parts.replicas.all()]
       .filter(({ client }) => !this.isMember(client))
       .map(({ name }) => `Replica ${name} is not a member.`);
-    const errors = [this.fetchError, this.fileError(), isRecent && refusal.text];
+    const errors = [this.fetchError, this.fileError(), this.recentRefusal];
     return [explain(this.leader), ...errors, ...outsiders].filter(Boolean).join(' ');
   }
 

@@ -134,8 +134,8 @@ export class Infos {
     if (!isSane || failover !== undefined || view.follows(replica, master)) return;
     const isMaster = replica.report.role === 'master';
     const waitedMs = nowMs - Math.max(replica.followsMs, replica.sdownSinceMs);
-    const isDue = !replica.isSdown && waitedMs > this.repairDelayMs(replica);
-    if (!isDue && !this.isReplacedMaster(replica)) return;
+    const isLate = !replica.isSdown && waitedMs > this.repairDelayMs(replica);
+    if (!isLate && !this.isReplacedMaster(replica)) return;
     replica.followsMs = nowMs;
     this.links.sendSlaveOf(replica, master.address);
     view.event('notice', isMaster ? '+convert-to-slave' : '+fix-slave-config', replica);

@@ -49,6 +49,8 @@ export interface LeaderEffects<L extends Link> {
   ping(): number;
 }
 
+const OWN_SEAT = 'Each member needs a seat of its own, and a replaced server must stay off.';
+
 export class Leader<L extends Link = Link> {
   /** 0 while it has none. */
   term = 0;
@@ -73,7 +75,7 @@ export class Leader<L extends Link = Link> {
     if (report.name !== name || report.size !== size)
       return `The master is in group ${name} of size ${size}, not ${report.name} of size ${report.size}.`;
     if (report.seat < 1 || report.seat > size) return `The group has no seat ${report.seat}.`;
-    if (report.seat === seat) return `Seat ${seat} is the master's own.`;
+    if (report.seat === seat) return `Seat ${seat} is the master's own. ${OWN_SEAT}`;
     const holder = this.seats.find((each) => each.report.seat === report.seat);
     if (holder?.link === link && holder.admittedAt === undefined) {
       holder.report = report;
@@ -81,7 +83,7 @@ export class Leader<L extends Link = Link> {
     }
     if (this.seatOf(link) !== undefined) return 'This connection has already joined.';
     if (holder?.link.isAlive && holder.report.runId !== report.runId)
-      return `Seat ${report.seat} is taken by ${holder.link.name}.`;
+      return `Seat ${report.seat} is taken by ${holder.link.name}. ${OWN_SEAT}`;
     if (holder !== undefined) this.remove(holder);
     const unadmitted = { proof: undefined, admittedAt: undefined, acknowledged: undefined };
     this.seats = [

@@ -63,12 +63,13 @@ function serving(size = 3) {
 }
 
 describe('rule 2', () => {
+  const cure = 'Each member needs a seat of its own, and a replaced server must stay off.';
   test.each([
     [{ name: 'other' }, 'The master is in group g of size 3, not other of size 3.'],
     [{ size: 2 }, 'The master is in group g of size 3, not g of size 2.'],
     [{ seat: 4 }, 'The group has no seat 4.'],
-    [{ seat: 1 }, "Seat 1 is the master's own."],
-    [{ seat: 2, runId: 'b' }, 'Seat 2 is taken by host2.'],
+    [{ seat: 1 }, `Seat 1 is the master's own. ${cure}`],
+    [{ seat: 2, runId: 'b' }, `Seat 2 is taken by host2. ${cure}`],
   ])('refuses %j', (change, refusal) => {
     const { connect, news } = serving();
     expect(connect(3, { ...INTACT, ...change }).refusal).toBe(refusal);
