@@ -35,7 +35,7 @@ const OPTIONS: Advice = [
   [/^(-d|detach)$/, `Start a server in the background with: ${BACKGROUND}`],
   [/^(cluster|masters)$/, 'Start a local cluster with: respd cluster'],
 ];
-const RUN_OPTION = /^(data-file(-runs)?|clock|start-ms|private|sentinels|env)$/;
+const RUN_OPTION = /^(data-file(-runs)?|clock|start-ms|private|sentinels|synchronous|env)$/;
 
 /** @returns the error's hint, or a better one if `args` show what was meant */
 export function bestHint(error: ConfigError, args: readonly string[]): string | undefined {

@@ -4,13 +4,20 @@ import { type ClientApi, ClientFlag } from '../server/api/client.js';
 import type { ClientCounts } from './server-types.js';
 import type { HeldReplies } from './testing/held-replies.js';
 
-export function countClients({ clients }: Server, held: HeldReplies): Required<ClientCounts> {
+export function countClients(
+  { clients, replication }: Server,
+  held: HeldReplies,
+): Required<ClientCounts> {
   const all = [...clients.all()];
   const having = (flag: number) => all.filter(({ flags }) => (flags & flag) !== 0).length;
   const delayed = all.filter((one) => one.blockedBy === undefined && held.has(one));
+  // A member of a synchronous group is blocked while it waits to be admitted.
+  const joining = all.filter(
+    (one) => one.blockedBy && replication.member?.leadership?.isMember(one),
+  );
   return {
     connected: clients.count - having(ClientFlag.Master | ClientFlag.Replica),
-    blocked: clients.blockedCount + delayed.length,
+    blocked: clients.blockedCount + delayed.length - joining.length,
     subscribed: having(ClientFlag.Pubsub),
   };
 }

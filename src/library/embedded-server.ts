@@ -1,7 +1,8 @@
 /**
  * The implementation of `RespdServer`, whose members server-types.ts documents. Each restart boots a new
  * `Server` on the ports of the first. A server with files loads them. Without files, the state that they
- * would hold (data, nodes.conf, sentinel.conf) is taken from the killed server, which stays in memory.
+ * would hold (data, nodes.conf, sentinel.conf, group.conf) is taken from the killed server, which stays in
+ * memory.
  *
  * Outages and shutdowns run one after another, in the order of their calls.
  */
@@ -79,7 +80,7 @@ export class EmbeddedServer implements RespdServer {
   /** Set with `tls: true`. */
   private readonly certificate: TemporaryCertificate | undefined;
   private isClosed = false;
-  /** Whether the stopped server still stands for the files of a killed master. A replica syncs instead. */
+  /** Whether the stopped server still stands for the files of a master or a group's member. Other replicas sync. */
   private holdsData = false;
   private ownDirect: DirectCommands | undefined = undefined;
   private lastAddresses: Addresses = undefined!;
@@ -149,6 +150,14 @@ export class EmbeddedServer implements RespdServer {
   get hasClients(): boolean {
     const all = [...this.core.clients.all()];
     return all.some((client) => !isPeer(client) && !isWebUi(client));
+  }
+
+  /**
+   * Whether it is the running master of a synchronous group. `call`, `flush` and `restore` cannot wait for the
+   * other members, so an outage or a partition first lets their writes arrive.
+   */
+  get leadsGroup(): boolean {
+    return this.state === 'running' && this.core.replication.member?.leadership !== undefined;
   }
 
   /** The connections accepted so far. Neither a restart nor CONFIG RESETSTAT lowers it. */
@@ -358,7 +367,7 @@ export class EmbeddedServer implements RespdServer {
     try {
       await this.boot();
       if (!hasFiles(this.options)) carryConfiguration(killed, this.core);
-      if (carriesData) new DataCopy(killed).restoreInto(this.direct, 0);
+      if (carriesData) carryData(killed, this.direct);
     } catch (error) {
       await this.stop();
       this.core = killed;
@@ -372,6 +381,7 @@ export class EmbeddedServer implements RespdServer {
 
   pause(): Promise<void> {
     return this.inOrder(async () => {
+      if (this.leadsGroup) await this.context.node?.drain();
       if (this.state !== 'running') return;
       this.interception.pause();
       this.core.cron.paused = true;
@@ -427,9 +437,11 @@ export class EmbeddedServer implements RespdServer {
   }
 
   private async crash(): Promise<void> {
-    const { config, isStopped, scripting, sentinel } = this.core;
+    if (this.leadsGroup) await this.context.node?.drain();
+    const { config, isStopped, replication, scripting, sentinel } = this.core;
     const isMaster = sentinel === undefined && config.values.replicaof === null;
-    if (!isStopped) this.holdsData = isMaster && !hasFiles(this.options);
+    const isMember = replication.member !== undefined;
+    if (!isStopped) this.holdsData = (isMaster || isMember) && !hasFiles(this.options);
     this.isKilled = true;
     // Without files, a script's writes cannot be undone, so it gets some time to finish.
     const endMs = performance.now() + SCRIPT_GRACE_MS;
@@ -463,6 +475,18 @@ export class EmbeddedServer implements RespdServer {
 /** Whether the data holds some, but not all, of a script's writes. */
 function isHalfDone({ scripting }: Server): boolean {
   return scripting.isSuspended && scripting.calls.hasWritten;
+}
+
+/** Gives a restarted server what it would read from its RDB file and group.conf. */
+function carryData(killed: Server, to: DirectCommands): void {
+  to.load(() => new DataCopy(killed).restoreInto(to, 0));
+  const { history, member, restart } = to.server.replication;
+  const before = killed.replication.member;
+  if (member === undefined || before?.group.name !== member.group.name) return;
+  member.own.promise = before.own.promise;
+  restart.group = before.record;
+  // The copy lacks expired keys, which the stream may still need. The new ID forces a full sync.
+  if (restart.group) restart.isAt({ db: 0, id: history.id, offset: restart.group.offset });
 }
 
 /** Gives a restarted server what it would read from nodes.conf or sentinel.conf. */

@@ -11,13 +11,16 @@ const parse = (line: string) => parseRunOptions(line.split(' ')).plan;
 
 test('options become those of the library', () => {
   expect(
-    parse('--sentinels 5 --replicas=1 --ui --bind 127.0.0.1 ::1 --user a on --user b off'),
+    parse(
+      '--sentinels 5 --replicas=1 --synchronous --ui --bind 127.0.0.1 ::1 --user a on --user b off',
+    ),
   ).toEqual({
     kind: 'sentinels',
     hasCommand: true,
     options: {
       sentinels: 5,
       replicas: 1,
+      synchronous: true,
       'http-port': 'any',
       bind: '127.0.0.1 ::1',
       user: [
@@ -35,6 +38,7 @@ test.each([
   ['--dir', 'needs a value'],
   ['--cluster --sentinels', 'Choose'],
   ['--masters 2', 'needs --cluster'],
+  ['--cluster --synchronous', '--synchronous needs --sentinels'],
   ['--clock date', 'real or manual'],
   ['--start-ms 1', 'needs --clock manual'],
   ['--appendonly yes', 'needs --dir'],

@@ -42,6 +42,8 @@ Both have the command RESPD, for the clock, faults and resets: send RESPD HELP.
   --cluster                a cluster (--masters 3, --replicas 1); sets REDIS_CLUSTER_NODES
   --sentinels [3]          Sentinels with a master (--replicas 2, --name mymaster);
                            sets REDIS_SENTINELS and REDIS_SENTINEL_NAME
+  --synchronous            with --sentinels: the master and up to two replicas form a
+                           synchronous group, which loses no acknowledged write
   --tls                    serve TLS with a temporary certificate; sets RESPD_CA_FILE
   --loglevel LEVEL         print the server log on standard error; with --dir, it is
                            in DIRECTORY/respd.log
@@ -58,11 +60,20 @@ Examples:
        respd run --cluster -- go test ./...
 `;
 
-const FLAGS = ['ui', 'cluster', 'tls', 'private', 'exit-with-parent', 'test-controls'];
+const FLAGS = [
+  'ui',
+  'cluster',
+  'synchronous',
+  'tls',
+  'private',
+  'exit-with-parent',
+  'test-controls',
+];
 const DEPLOYMENT_OPTIONS: Readonly<Record<string, readonly Plan['kind'][]>> = {
   masters: ['cluster'],
   replicas: ['cluster', 'sentinels'],
   name: ['sentinels'],
+  synchronous: ['sentinels'],
 };
 const OWN = [
   ...FLAGS,
@@ -118,6 +129,7 @@ export function parseRunOptions(args: readonly string[]): RunOptions {
     replicas: list.number('replicas', 0, MAX_NODES),
     sentinels: list.text('sentinels') ? list.number('sentinels', 1, MAX_NODES) : undefined,
     name: list.text('name'),
+    synchronous: has('synchronous') || undefined,
   }).filter(([, value]) => value !== undefined);
   return {
     plan: {

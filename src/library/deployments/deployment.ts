@@ -33,7 +33,7 @@ import { Network } from './network.js';
 import { STEP_MS, Timeline } from './timeline.js';
 import type { RespdDeployment, RespdNode } from './types.js';
 
-const DEFAULT_TIMEOUT_MS = 30_000;
+export const DEFAULT_TIMEOUT_MS = 30_000;
 
 export abstract class Deployment implements RespdDeployment {
   readonly nodes: Member[] = [];
@@ -71,6 +71,13 @@ export abstract class Deployment implements RespdDeployment {
         'CONFLICT',
         'it applies only to a single server; `respd cluster --dir` keeps files',
         { directive },
+      );
+    }
+    if (given['synchronous-group']) {
+      throw new ConfigError(
+        'CONFLICT',
+        'all nodes would have the same seat. Use `synchronous: true` of createSentinels, or `respd run --sentinels --synchronous`',
+        { directive: 'synchronous-group' },
       );
     }
     const usesTls = Boolean(given['tls-port']) && given.port === undefined;
@@ -140,15 +147,20 @@ export abstract class Deployment implements RespdDeployment {
 
   /**
    * Adds the first data node, after making sure that replicas and Sentinels will be able to authenticate.
+   * @param own the options that only this node has
    * @throws ConfigError if they will not
    */
-  protected async addFirst(peers: 'none' | 'replicas' | 'sentinels'): Promise<Member> {
-    const first = await this.add('node 0', this.options);
+  protected async addFirst(
+    peers: 'none' | 'replicas' | 'sentinels',
+    own: StartOptions = {},
+  ): Promise<Member> {
+    const add = () => this.add('node 0', { ...this.options, ...own });
+    const first = await add();
     const problem = peers !== 'none' && credentialsProblem(first.core, peers === 'sentinels');
     if (!problem) return first;
     Object.assign(this.options, nodeUserOptions(this.given, problem));
     await this.nodes.pop()!.server.destroy();
-    return this.add('node 0', this.options);
+    return add();
   }
 
   /** @returns a node that is listening but has not been started */
@@ -165,6 +177,7 @@ export abstract class Deployment implements RespdDeployment {
         wrapDial: (sockets) => this.network.dialOf(node, sockets),
         onListening: () => node.onListening(),
         onStateChanged: () => this.network.unblock(),
+        drain: () => this.network.drain(),
         reset: () => this.reset(),
         streamReaders: this.streamReaders,
       },
@@ -217,8 +230,11 @@ export abstract class Deployment implements RespdDeployment {
     for (const { server } of this.writers) server.flush();
   }
 
+  /** A replaced master of a synchronous group has no term, and so takes no writes. */
   private get writers(): Member[] {
-    return this.nodes.filter(({ role, state }) => role === 'master' && state !== 'killed');
+    return this.nodes
+      .filter(({ role, state }) => role === 'master' && state !== 'killed')
+      .filter((node) => !node.core.replication.isPassive || this.masters.includes(node));
   }
 
   // ---- the network
@@ -260,7 +276,10 @@ export abstract class Deployment implements RespdDeployment {
     if (!Array.isArray(some) || !Array.isArray(others))
       throw new TypeError('cut() takes arrays of nodes.');
     const far = others.filter((node) => !some.includes(node)).map((node) => this.member(node));
-    for (const one of some.map((node) => this.member(node))) {
+    const near = some.map((node) => this.member(node));
+    if (this.nodes.some(({ server }) => server.leadsGroup))
+      await keepAwake(() => this.network.drain());
+    for (const one of near) {
       for (const other of far) {
         one.unreachable.add(other);
         other.unreachable.add(one);

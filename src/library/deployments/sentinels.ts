@@ -5,8 +5,16 @@ import { keepAwake } from '../keep-awake.js';
 import { expect, type StartOptions } from '../own-options.js';
 import { prepare } from '../preparation.js';
 import { summarizeAs } from '../summaries.js';
-import { addressesOf, Deployment, expectCount, refusalOf } from './deployment.js';
+import { until } from '../until.js';
+import {
+  addressesOf,
+  DEFAULT_TIMEOUT_MS,
+  Deployment,
+  expectCount,
+  refusalOf,
+} from './deployment.js';
 import type { Member } from './member.js';
+import { expectTwoMembers, groupOptions, groupSizeOf, whyGroupIsUnsettled } from './synchronous.js';
 import type { CreateSentinelsOptions, RespdNode, RespdSentinels } from './types.js';
 
 interface Plan {
@@ -15,6 +23,8 @@ interface Plan {
   readonly replicas: number;
   readonly quorum: number;
   readonly downAfterMs: number;
+  /** The number of members of the synchronous group, which are the first nodes; 0 without one. */
+  readonly groupSize: number;
 }
 
 /** Shorter periods than the defaults (see SENTINEL DEBUG), so that a test need not wait 10 s for the next INFO. */
@@ -47,7 +57,7 @@ export async function startSentinels(
   context: ServerContext,
 ): Promise<LocalSentinels> {
   const { commands, start } = await prepare('createSentinels', options);
-  const { name = 'mymaster', sentinels = 3, replicas = 2, ...others } = start;
+  const { name = 'mymaster', sentinels = 3, replicas = 2, synchronous = false, ...others } = start;
   const {
     quorum = (sentinels >> 1) + 1,
     'down-after-milliseconds': downAfterMs = 1000,
@@ -64,6 +74,7 @@ export async function startSentinels(
     replicas,
     quorum,
     downAfterMs,
+    groupSize: groupSizeOf(synchronous, replicas),
   }).start(commands);
 }
 
@@ -90,9 +101,12 @@ export class LocalSentinels extends Deployment implements RespdSentinels {
 
   protected async build(): Promise<void> {
     const { options, plan, sentinels } = this;
-    const master = await this.addFirst('sentinels');
+    const own = (index: number) => groupOptions(index, plan.groupSize);
+    if (plan.groupSize > 0) options['synchronous-timeout'] ??= plan.downAfterMs;
+    const master = await this.addFirst('sentinels', own(0));
     const replicaof = { host: master.host, port: master.port };
-    for (let i = 1; i <= plan.replicas; i++) await this.add(`node ${i}`, { ...options, replicaof });
+    for (let i = 1; i <= plan.replicas; i++)
+      await this.add(`node ${i}`, { ...options, ...own(i), replicaof });
     const shared = Object.fromEntries(
       Object.entries(options).filter(([name]) => SHARED.test(name)),
     );
@@ -107,7 +121,14 @@ export class LocalSentinels extends Deployment implements RespdSentinels {
       Object.assign(core.sentinel!.state.view.periods, PERIODS);
       core.sentinel!.configure(lines);
     }
-    for (const node of this.nodes) node.server.begin();
+    // A master without a term would refuse the other replicas, and they retry only when time has passed.
+    for (const { server } of this.nodes.slice(0, plan.groupSize)) server.begin();
+    const { replication } = master.core;
+    await until(
+      () => (replication.isPassive ? replication.member!.waitReason : undefined),
+      DEFAULT_TIMEOUT_MS,
+    );
+    for (const { server } of this.nodes.slice(plan.groupSize)) server.begin();
   }
 
   /** The Sentinels' configuration. It lists every node, so that no discovery is needed. */
@@ -162,8 +183,11 @@ export class LocalSentinels extends Deployment implements RespdSentinels {
 
   protected unmetCondition(nodes: readonly Member[]): string | undefined {
     const { master } = this;
+    expectTwoMembers(master, nodes);
     if (!nodes.includes(master) || master.role !== 'master')
       return `no replica was promoted for ${master.name}`;
+    const ofGroup = whyGroupIsUnsettled(master, nodes);
+    if (ofGroup !== undefined) return ofGroup;
     for (const node of nodes) {
       if (node.role === 'sentinel') {
         const unknown = nodes.find((other) => other !== node && !knows(groupOf(node), other));
@@ -209,6 +233,7 @@ export class LocalSentinels extends Deployment implements RespdSentinels {
       mainSide.includes(node) && node.core.config.values['replica-priority'] !== 0;
     if (!this.replicas.some(mayBePromoted))
       throw new Error('NOGOODSLAVE No suitable replica to promote');
+    expectTwoMembers(master, mainSide);
     const { admin, view } = leader.core.sentinel!.state;
     let attempts = 0;
     let restores: (() => void)[] = [];

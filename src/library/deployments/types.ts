@@ -29,6 +29,11 @@ export interface CreateSentinelsOptions extends CreateServerOptions {
   quorum?: number | undefined;
   /** The time without a valid reply after which a Sentinel marks a node SDOWN. Default: 1,000. */
   'down-after-milliseconds'?: number | undefined;
+  /**
+   * Whether the master and its first two replicas form a synchronous group, which loses no acknowledged
+   * write. `synchronous-timeout` then defaults to `down-after-milliseconds`. Default: false.
+   */
+  synchronous?: boolean | undefined;
 }
 
 /** One node of a cluster or Sentinel deployment. */
@@ -73,7 +78,7 @@ export interface RespdDeployment extends AsyncDisposable {
   heal(): Promise<void>;
   /**
    * Resolves when the running nodes on the larger side of any partition agree on the masters, and the
-   * replicas are connected to them.
+   * replicas are connected to them. A synchronous group must also serve.
    * @param timeoutMs in real time; default: 30,000
    * @throws Error on timeout, naming the unmet condition
    */

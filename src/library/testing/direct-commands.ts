@@ -24,10 +24,14 @@ import {
 } from '../../server/network/link.js';
 import type { RawReply } from './call-values.js';
 
+const NO_TERM =
+  'READONLY This master of a synchronous group has no term. In a deployment, await settled() first.';
+
 export class DirectCommands {
   private readonly client: Client;
   private readonly writer = new ReplyWriter();
   private reply: RawReply = null;
+  private isLoading = false;
   private readonly parser = new Parser({
     returnBuffers: true,
     stringNumbers: true,
@@ -108,11 +112,21 @@ export class DirectCommands {
     }
   }
 
+  /** Runs `work` in place of the load of a file, which also fills a server that takes no writes. */
+  load(work: () => void): void {
+    this.isLoading = true;
+    try {
+      work();
+    } finally {
+      this.isLoading = false;
+    }
+  }
+
   private invoke(command: RegisteredCommand, args: Args, db: number, nowMs?: number): void {
     const { client, writer } = this;
     const { call, clock, execution, keyspace, replication, turn } = this.idleServer;
-    if (replication.isPassive && (command.bits & CommandBit.Write) !== 0)
-      throw new CommandError(READ_ONLY);
+    if (replication.isPassive && !this.isLoading && (command.bits & CommandBit.Write) !== 0)
+      throw new CommandError(replication.isReplica ? READ_ONLY : NO_TERM);
     const database = keyspace.databases[db];
     if (database === undefined) throw new CommandError('ERR DB index is out of range');
     client.db = database;
