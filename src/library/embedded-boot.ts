@@ -59,8 +59,8 @@ export interface ServerContext {
     onListening(): void;
     /** Called when it has been killed or resumed, so that the traffic held for it is delivered. */
     onStateChanged(): void;
-    /** Resolves when the nodes have read and answered each other's messages. */
-    drain(): Promise<void>;
+    /** Resolves when the writes of a synchronous group's master have reached the replicas that they can. */
+    deliver(): Promise<void>;
     /** Resets the whole deployment. */
     reset(): Promise<void>;
     /** Those of all nodes, because a reader moves to another node after a failover. */

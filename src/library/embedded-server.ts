@@ -381,7 +381,7 @@ export class EmbeddedServer implements RespdServer {
 
   pause(): Promise<void> {
     return this.inOrder(async () => {
-      if (this.leadsGroup) await this.context.node?.drain();
+      if (this.leadsGroup) await this.context.node?.deliver();
       if (this.state !== 'running') return;
       this.interception.pause();
       this.core.cron.paused = true;
@@ -437,7 +437,7 @@ export class EmbeddedServer implements RespdServer {
   }
 
   private async crash(): Promise<void> {
-    if (this.leadsGroup) await this.context.node?.drain();
+    if (this.leadsGroup) await this.context.node?.deliver();
     const { config, isStopped, replication, scripting, sentinel } = this.core;
     const isMaster = sentinel === undefined && config.values.replicaof === null;
     const isMember = replication.member !== undefined;

@@ -174,11 +174,14 @@ test('RESET deletes function libraries, also if its commands are renamed', async
   expect([await redis.call('F', 'LIST'), await redis.dbsize()]).toEqual([[], 0]);
 });
 
-test('RESET returns to the first master of the Sentinels', async () => {
-  const { control, descriptor } = await start({ data: { n: 1 } }, 'sentinels');
-  for (let round = 0; round < 2; round++) {
-    expect(await control('FAILOVER')).not.toBe(descriptor.port);
-    await control('RESET');
-    expect(await opened.redis(descriptor).incr('n')).toBe(2);
-  }
-});
+test.each([false, true])(
+  'RESET returns to the first master (synchronous: %s)',
+  async (synchronous) => {
+    const { control, descriptor } = await start({ data: { n: 1 }, synchronous }, 'sentinels');
+    for (let round = 0; round < 2; round++) {
+      expect(await control('FAILOVER')).not.toBe(descriptor.port);
+      await control('RESET');
+      expect(await opened.redis(descriptor).incr('n')).toBe(2);
+    }
+  },
+);

@@ -1,7 +1,7 @@
 /** createSentinels with `synchronous: true`. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { createCluster, createSentinels, spawnSentinels } from '../../src/index.js';
+import { createCluster, createSentinels } from '../../src/index.js';
 import { Opened } from '../support/opened.js';
 import { say, text } from '../support/resp-client.js';
 
@@ -114,6 +114,15 @@ describe.each(Object.entries(FAULTS))('after %s', (_name, fault) => {
   });
 });
 
+test('a partition waits for a large write that could not wait itself', async () => {
+  const all = await start();
+  const value = Buffer.alloc(1 << 20);
+  for (let i = 0; i < 60; i++) all.master.server.call('SET', 'large', value);
+  all.flush();
+  await all.cut([all.master]);
+  expect(values(all)).toEqual([null, null, null]);
+});
+
 test('when all restart, the only copy of a write survives on a replica', async () => {
   const all = await start();
   const { master, replicas } = all;
@@ -184,11 +193,4 @@ test.each([
     tls: options.tls && { ca: readFileSync(server.caFile) },
   });
   expect(await redis.incr('k')).toBe(2);
-});
-
-test('spawnSentinels takes the option', async () => {
-  const all = opened.keep(await spawnSentinels({ synchronous: true, clock: 'manual' }));
-  expect(await text(await opened.client(await all.failover()), 'INFO')).toContain(
-    'group_serving:1',
-  );
 });

@@ -177,7 +177,7 @@ export abstract class Deployment implements RespdDeployment {
         wrapDial: (sockets) => this.network.dialOf(node, sockets),
         onListening: () => node.onListening(),
         onStateChanged: () => this.network.unblock(),
-        drain: () => this.network.drain(),
+        deliver: () => this.network.deliver(),
         reset: () => this.reset(),
         streamReaders: this.streamReaders,
       },
@@ -209,7 +209,7 @@ export abstract class Deployment implements RespdDeployment {
     for (const { server } of this.nodes) server.rewind(evenManual);
     if (this.initialData !== undefined) this.restore(this.initialData);
     else for (const { server } of this.writers) clear(server.direct);
-    await keepAwake(() => this.network.drain());
+    await keepAwake(() => this.network.deliver());
   }
 
   snapshot(): DataCopy {
@@ -278,7 +278,7 @@ export abstract class Deployment implements RespdDeployment {
     const far = others.filter((node) => !some.includes(node)).map((node) => this.member(node));
     const near = some.map((node) => this.member(node));
     if (this.nodes.some(({ server }) => server.leadsGroup))
-      await keepAwake(() => this.network.drain());
+      await keepAwake(() => this.network.deliver());
     for (const one of near) {
       for (const other of far) {
         one.unreachable.add(other);

@@ -54,6 +54,26 @@ export class Network {
     }
   }
 
+  /**
+   * Like `drain`, and continues while replicas make progress with what the master of a synchronous group has
+   * written so far. A large `restore` takes many rounds.
+   */
+  async deliver(): Promise<void> {
+    await this.drain();
+    for (const master of this.nodes.filter(({ server }) => server.leadsGroup)) {
+      const goal = master.core.replication.offset;
+      const missingBytes = () =>
+        this.nodes
+          .filter((node) => node.follows(master))
+          .reduce((sum, { core }) => sum + Math.max(0, goal - core.replication.offset), 0);
+      let before = Number.POSITIVE_INFINITY;
+      while (missingBytes() > 0 && missingBytes() < before) {
+        before = missingBytes();
+        await this.drain();
+      }
+    }
+  }
+
   close(): void {
     this.probe.close();
   }

@@ -14,7 +14,13 @@ import {
   refusalOf,
 } from './deployment.js';
 import type { Member } from './member.js';
-import { expectTwoMembers, groupOptions, groupSizeOf, whyGroupIsUnsettled } from './synchronous.js';
+import {
+  expectTwoMembers,
+  groupOptions,
+  groupSizeOf,
+  isInGroup,
+  whyGroupIsUnsettled,
+} from './synchronous.js';
 import type { CreateSentinelsOptions, RespdNode, RespdSentinels } from './types.js';
 
 interface Plan {
@@ -181,9 +187,10 @@ export class LocalSentinels extends Deployment implements RespdSentinels {
     return super.unmetConditionAtStart();
   }
 
-  protected unmetCondition(nodes: readonly Member[]): string | undefined {
+  protected unmetCondition(side: readonly Member[]): string | undefined {
     const { master } = this;
-    expectTwoMembers(master, nodes);
+    expectTwoMembers(master, side);
+    const nodes = side.filter((node) => !(isInGroup(node) && master.unreachable.has(node)));
     if (!nodes.includes(master) || master.role !== 'master')
       return `no replica was promoted for ${master.name}`;
     const ofGroup = whyGroupIsUnsettled(master, nodes);

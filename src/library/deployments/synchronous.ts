@@ -39,10 +39,13 @@ export function whyGroupIsUnsettled(master: Member, nodes: readonly Member[]): s
     seats.some(
       ({ acknowledged, report }) => report.runId === core.runId && acknowledged !== undefined,
     );
-  const late = nodes.find((node) => node !== master && isInGroup(node) && !acknowledges(node));
+  const others = nodes.filter((node) => node !== master && isInGroup(node));
+  if (others.length === 0)
+    return `${master.name} reaches no other member, and has not been replaced`;
+  const late = others.find((node) => !acknowledges(node));
   return late && `${late.name} has not caught up with ${master.name}`;
 }
 
-function isInGroup({ core }: Member): boolean {
+export function isInGroup({ core }: Member): boolean {
   return core.replication.member !== undefined;
 }

@@ -4,8 +4,8 @@ import type { AdvanceOptions, RespdServer } from '../server-types.js';
 
 /**
  * Options of `createCluster`. The options of `createServer` apply to every node, except those for
- * persistence, `unixsocket`, `replicaof` and `clock: 'date'`. A fixed port is the first of a consecutive
- * range.
+ * persistence, `unixsocket`, `replicaof`, `synchronous-group` and `clock: 'date'`. A fixed port is the first
+ * of a consecutive range.
  */
 export interface CreateClusterOptions extends CreateServerOptions {
   /** The number of masters. Default: 3. */
@@ -16,7 +16,7 @@ export interface CreateClusterOptions extends CreateServerOptions {
 
 /**
  * Options of `createSentinels`. The options of `createServer` apply to the master and its replicas, except
- * those for persistence, `unixsocket`, `replicaof` and `clock: 'date'`.
+ * those for persistence, `unixsocket`, `replicaof`, `synchronous-group` and `clock: 'date'`.
  */
 export interface CreateSentinelsOptions extends CreateServerOptions {
   /** The master name that clients ask the Sentinels for. Default: 'mymaster'. */
