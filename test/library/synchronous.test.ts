@@ -90,6 +90,7 @@ const FAULTS = {
   'a kill of the master': (all) => all.kill(all.master),
   'a pause of the master': (all) => all.pause(all.master),
   'a partition': (all) => all.cut([all.master]),
+  'a partition between the members': (all) => all.cut([all.master], all.replicas),
   'a failover': (all) => all.failover(),
 };
 
