@@ -9,7 +9,7 @@ import type { Server } from '../app/server.js';
 import { dateNow, setTimeout } from '../platform/timers.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import { CommandError } from '../server/network/link.js';
-import { ACTIONS, ENDPOINTS, SENTINEL_ENDPOINTS } from './api/routes.js';
+import { ACTIONS, ENDPOINTS, SENTINEL_ENDPOINTS, STATUS_ENDPOINTS } from './api/routes.js';
 import type { DatabaseRequest } from './contract/common.js';
 import type { ActionRoute, RequestOf } from './contract/routes.js';
 import type { SessionReply } from './contract/status.js';
@@ -75,6 +75,7 @@ export class UiApi {
     const ask = endpoint ?? (() => describe(session, this.server));
     const task = async () => {
       if (endpoint !== undefined) await connections.expectAccess();
+      if (endpoint && !isRoute(STATUS_ENDPOINTS, name)) expectService(this.server);
       if (!isPoll) await connections.select(query.get('db' satisfies keyof DatabaseRequest) ?? '0');
       const settings = this.server.config.values;
       const ownClients = this.sessions.count;
@@ -119,6 +120,13 @@ export class UiApi {
 
 function isRoute<Table extends object>(table: Table, name: string): name is string & keyof Table {
   return Object.hasOwn(table, name);
+}
+
+/** A command that waited for the group would delay the session's other requests, and then end it. */
+function expectService({ replication }: Server): void {
+  const leadership = replication.member?.leadership;
+  if (leadership && !(leadership.commands.isServing && leadership.acknowledging > 0))
+    throw new HttpError(503, 'The synchronous group does not serve. The overview says why.');
 }
 
 /** Runs an action of the JSON API, if `http-write` allows it. */

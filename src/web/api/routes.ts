@@ -19,19 +19,24 @@ export const SENTINEL_ENDPOINTS = {
   doctor: async (request) => (await import('./doctor.js')).doctor(request),
 } satisfies Partial<Endpoints>;
 
-export const ENDPOINTS: Endpoints = {
+/** The endpoints that read no keys, so that they work while a synchronous group does not serve. */
+export const STATUS_ENDPOINTS = {
   ...SENTINEL_ENDPOINTS,
-  ...TYPE_ENDPOINTS,
-  search,
-  'search-index': searchIndex,
-  'search-indexes': searchIndexes,
-  ...VALUE_ENDPOINTS,
   slowlog,
   'cluster-slowlog': clusterSlowlog,
   nodes,
   'cluster-keys': clusterKeys,
   databases,
   channels,
+} satisfies Partial<Endpoints>;
+
+export const ENDPOINTS: Endpoints = {
+  ...STATUS_ENDPOINTS,
+  ...TYPE_ENDPOINTS,
+  search,
+  'search-index': searchIndex,
+  'search-indexes': searchIndexes,
+  ...VALUE_ENDPOINTS,
   keys,
   sample,
   tree,

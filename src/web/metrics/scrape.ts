@@ -37,6 +37,7 @@ export async function scrape(link: Link): Promise<{ text: string; contentType: s
   addHitRatios(metrics, info);
   addCommands(metrics, info);
   addReplication(metrics, info);
+  addGroup(metrics, info);
   if (infoField(info, 'cluster_enabled') === '1') await addCluster(metrics, link);
   await addSlowLog(metrics, link);
   await addLatency(metrics, link);
@@ -189,6 +190,24 @@ function addReplication(metrics: Metrics, info: InfoFields): void {
   }
   metrics.add('gauge', 'connected_slave_offset_bytes', "A replica's replication offset.", offsets);
   metrics.add('gauge', 'connected_slave_lag_seconds', "Time since a replica's last ACK.", lags);
+}
+
+function addGroup(metrics: Metrics, info: InfoFields): void {
+  const name = infoField(info, 'group_name');
+  if (name === undefined) return;
+  const own = { name, seat: infoField(info, 'group_seat') ?? '' };
+  metrics.add('gauge', 'group_info', "The member's synchronous group and seat.", [[own, 1]]);
+  const states: Sample[] = [];
+  const intact: Sample[] = [];
+  for (const [field, text] of info.get('replication') ?? []) {
+    const seat = /^group_member(\d)$/.exec(field)?.[1];
+    if (seat === undefined) continue;
+    const parts = infoParts(text);
+    states.push([{ seat, state: parts['state'] ?? '' }, 1]);
+    intact.push([{ seat }, Number(parts['intact'] ?? 0)]);
+  }
+  metrics.add('gauge', 'group_member_state', "Another member's state, as a label.", states);
+  metrics.add('gauge', 'group_member_intact', 'Whether it has joined, and is intact.', intact);
 }
 
 async function addCluster(metrics: Metrics, link: Link): Promise<void> {

@@ -145,6 +145,30 @@ describeUi('the status views', (ui) => {
     await ui.look('replica');
   });
 
+  it('shows a synchronous group, and why it does not serve', async () => {
+    const { page } = ui;
+    const start = opened.serverStarter({ 'http-port': 'any' });
+    const master = await start({ 'synchronous-group': 'orders 1 3' });
+    const join = (seat: number) =>
+      start({ 'synchronous-group': `orders ${seat} 3`, replicaof: `127.0.0.1 ${master.port}` });
+    const show = async ({ httpPort }, text: RegExp, name: string) => {
+      await page.goto(`http://127.0.0.1:${httpPort}/`);
+      await page.locator('.group', { hasText: text }).waitFor();
+      await ui.look(name);
+    };
+    const second = await join(2);
+    await show(master, /No service.*Seat 3 has not joined.*waitingno3–absent/, 'group-down');
+    await show(second, /Not admitted.*Seat 3 has not joined/, 'group-waiting');
+    const third = await join(3);
+    const redis = opened.redis(master);
+    const writes = setInterval(() => redis.incr('n').catch(() => {}), 100);
+    opened.keep({ close: () => clearInterval(writes) });
+    await show(master, /ordersTerm\d.*Replies wait\d(.*acknowledgingyes){2}/, 'group');
+    await show(second, /ordersTerm of the data\d.*2this serverreplicayes$/, 'group-replica');
+    await third.close();
+    await show(master, /ordersTerm\d.*acknowledgingyes3–absent/, 'group-degraded');
+  });
+
   it('has only the tabs that work on a Sentinel', async () => {
     const { page } = ui;
     const port = await freePort();

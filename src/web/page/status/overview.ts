@@ -7,7 +7,7 @@ import { clusterKeys } from './cluster-keys.js';
 import { historyCharts } from './history-charts.js';
 import { hitRatioCurve } from './hit-ratio.js';
 import { poll } from './poll.js';
-import { replication } from './replication.js';
+import { group, replication } from './replication.js';
 
 const REFRESH_MS = 1000;
 const HISTORY_LENGTH = 600;
@@ -28,8 +28,9 @@ export function showOverview(main: HTMLElement, viewer: Viewer) {
     if (viewer.mode === 'cluster') total ??= clusterKeys(viewer);
     main.replaceChildren(
       summary(info, viewer),
-      figures(answer, viewer, total),
       ...[
+        group(info),
+        figures(answer, viewer, total),
         cluster(nodes),
         replication(info),
         charts(history),

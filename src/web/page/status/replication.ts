@@ -1,9 +1,11 @@
 /**
- * The overview's replication panel: this server's master, its replicas and their lag, from INFO.
+ * The overview's replication panels, from INFO: this server's master, its replicas and their lag, and its
+ * synchronous group.
  */
 import type { Info } from '../../contract/status.js';
 import { el, table } from '../dom.js';
 import * as format from '../format.js';
+import { facts as factList } from '../parts.js';
 
 /** The label for each replica `state`. */
 const STATES: Record<string, string> = {
@@ -11,6 +13,8 @@ const STATES: Record<string, string> = {
   send_bulk: 'full sync',
   online: 'online',
 };
+
+const YES_NO: Record<string, string> = { 0: 'no', 1: 'yes' };
 
 /** @returns null if this server has neither a master nor replicas */
 export function replication({ replication: facts = {} }: Info): HTMLElement | null {
@@ -46,7 +50,7 @@ function masterLink(facts: Info[string]) {
 
 function replicaTable(facts: Info[string], replicas: [string, string][]) {
   const rows = replicas.map(([, text]) => {
-    const parts = Object.fromEntries(String(text).split(',').map(splitPart));
+    const parts = partsOf(text);
     const behind = Number(facts.master_repl_offset) - Number(parts.offset);
     const isOnline = parts.state === 'online';
     return [
@@ -66,6 +70,59 @@ function replicaTable(facts: Info[string], replicas: [string, string][]) {
     rows,
     '',
   );
+}
+
+/** @returns null unless this server is a member of a synchronous group */
+export function group({ replication: facts = {} }: Info): HTMLElement | null {
+  if (facts.group_name === undefined) return null;
+  const isMaster = facts.role === 'master';
+  // An idle master has not yet noticed that it cannot serve.
+  const silence = facts.group_acknowledging_members === '0' ? 'No other member answers.' : '';
+  const reason = facts.group_waiting ?? silence;
+  const term = isMaster ? facts.group_term : facts.group_data_term;
+  const meanUsec = Number(facts.group_instantaneous_wait_usec);
+  return el(
+    'section',
+    { class: 'panel group' },
+    el('h2', {}, `Synchronous group ${facts.group_name}`),
+    reason &&
+      el(
+        'p',
+        { class: 'error problem' },
+        el('b', {}, isMaster ? 'No service. ' : 'Not admitted. '),
+        reason,
+      ),
+    factList(
+      [isMaster ? 'Term' : 'Term of the data', Number(term) > 0 ? `${term}` : 'none'],
+      ['Members', `${facts.group_size}`],
+      isMaster && ['Replies wait', meanUsec > 0 ? format.usec(meanUsec) : '–'],
+      isMaster && ['Held output', format.bytes(Number(facts.group_held_bytes))],
+      isMaster && ['Closed clients', `${facts.group_closed_clients}`],
+    ),
+    memberTable(facts),
+  );
+}
+
+/** A replica knows only its own seat. */
+function memberTable(facts: Info[string]) {
+  const role = facts.role === 'master' ? 'master' : 'replica';
+  const rows = ['1', '2', '3'].flatMap((seat) => {
+    if (seat === facts.group_seat) return [[seat, 'this server', role, YES_NO[facts.group_intact]]];
+    const text = facts[`group_member${seat}`];
+    if (text === undefined) return [];
+    const { intact, ip, port, state } = partsOf(text);
+    const shown = el('span', { class: state === 'acknowledging' ? '' : 'error' }, state);
+    return [[seat, ip ? `${ip}:${port}` : '–', shown, YES_NO[intact] ?? '–']];
+  });
+  return table(
+    ['Seat', 'Member', 'State', 'Intact'].map((title) => [title, '']),
+    rows,
+    '',
+  );
+}
+
+function partsOf(line: string) {
+  return Object.fromEntries(line.split(',').map(splitPart));
 }
 
 function splitPart(part: string): [string, string] {

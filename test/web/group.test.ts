@@ -1,0 +1,63 @@
+/** The HTTP port of a synchronous group's members. */
+import { expect, it } from 'vitest';
+import { Opened } from '../support/opened.js';
+import { ask, Visitor } from './visitor.js';
+
+const opened = new Opened();
+/** A request that waited for the group would outlast the test. */
+const start = opened.starter({ 'http-port': 'any', 'synchronous-timeout': 600_000 });
+
+async function groupMetrics({ server }): Promise<string[]> {
+  return (await ask(server.httpPort, '/metrics')).text.match(/(?<=^redis_)group_.*/gm) ?? [];
+}
+
+it('has the metrics of a group only on its members', async () => {
+  const master = await start({ 'synchronous-group': 'orders 1 3' });
+  const replicaof = `127.0.0.1 ${master.port}`;
+  const second = await start({ 'synchronous-group': 'orders 2 3', replicaof });
+  const third = await start({ 'synchronous-group': 'orders 3 3', replicaof });
+  await expect.poll(() => master.field('group_acknowledging_members')).toBe(2);
+  await master.run('SET k v');
+  await third.server.close();
+  await expect.poll(() => master.field('group_acknowledging_members')).toBe(1);
+  const term = await master.field('group_term');
+  const own = ['group_size 3', `group_data_term ${term}`, 'group_intact 1'];
+  expect(await groupMetrics(master)).toEqual([
+    ...own,
+    `group_term ${term}`,
+    'group_serving 1',
+    'group_acknowledging_members 1',
+    'group_held_bytes 0',
+    'group_waits_total 1',
+    `group_wait_usec_total ${await master.field('group_wait_usec')}`,
+    'group_closed_clients_total 0',
+    'group_info{name="orders",seat="1"} 1',
+    'group_member_state{seat="2",state="acknowledging"} 1',
+    'group_member_state{seat="3",state="absent"} 1',
+    'group_member_intact{seat="2"} 1',
+    'group_member_intact{seat="3"} 0',
+  ]);
+  expect(await groupMetrics(second)).toEqual([...own, 'group_info{name="orders",seat="2"} 1']);
+  expect(await groupMetrics(await start())).toEqual([]);
+});
+
+it('stays healthy on a master that does not serve, so that its members can reach it', async () => {
+  const master = await start({ 'synchronous-group': 'orders 1 3' });
+  for (const path of ['/health', '/health/live'])
+    expect((await ask(master.server.httpPort, path)).status).toBe(200);
+  expect(await master.ask('PING')).toBe('+PONG');
+  expect(await groupMetrics(master)).toContain('group_serving 0');
+});
+
+it('refuses to read keys on such a master, so that the status does not wait for them', async () => {
+  const { server } = await start({ 'synchronous-group': 'orders 1 3' });
+  const visitor = new Visitor(server.httpPort);
+  await visitor.ask('session');
+  expect(await visitor.ask('keys')).toMatchObject({
+    status: 503,
+    text: expect.stringContaining('does not serve'),
+  });
+  for (const route of ['overview', 'clients', 'slowlog', 'databases', 'channels'])
+    expect((await visitor.ask(route)).status, route).toBe(200);
+  expect((await visitor.ask('doctor')).json.findings[0].id).toBe('group-down');
+});
