@@ -45,6 +45,10 @@ export const RESET_COUNT =
 export const ONLY_WITH_DATA =
   'Before you start a master, make sure that it has its data on disk, because its replicas will copy whatever it loads.';
 
+/** What must follow REPLICAOF NO ONE. A server whose file has its old role returns to it at a restart. */
+export const FOLLOW_NEW_MASTER =
+  'Send the other replicas, and the old master when it runs, `REPLICAOF HOST PORT` with the address of the promoted replica. Finally send `CONFIG REWRITE` to every server that has a configuration file, so that it keeps its new role.';
+
 /** The address of a replica's master, and its reading if the doctor has one. */
 export function masterOf(
   replica: Reading,

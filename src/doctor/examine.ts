@@ -9,14 +9,28 @@ import { CLUSTER } from './checks/cluster.js';
 import { DISK } from './checks/disk.js';
 import { FAILURES } from './checks/failures.js';
 import { FULL_SYNCS } from './checks/full-syncs.js';
+import { GROUP } from './checks/group.js';
+import { GROUP_SETUP } from './checks/group-setup.js';
 import { LOAD } from './checks/load.js';
 import { MEMORY } from './checks/memory.js';
 import { REPLICATION } from './checks/replication.js';
 import { SENTINEL } from './checks/sentinel.js';
+import { isMember } from './group-views.js';
 import { type Failure, Reading, Unread } from './reading.js';
 import type { DoctorReport, Finding, Severity, Skipped } from './report.js';
 
-const CHECKS = [DISK, MEMORY, CLUSTER, SENTINEL, REPLICATION, LOAD, FULL_SYNCS, ACCESS].flat();
+const CHECKS = [
+  DISK,
+  MEMORY,
+  CLUSTER,
+  GROUP,
+  GROUP_SETUP,
+  SENTINEL,
+  REPLICATION,
+  LOAD,
+  FULL_SYNCS,
+  ACCESS,
+].flat();
 export const CHECK_IDS: readonly string[] = [
   ...new Set([...FAILURES, ...CHECKS].map(({ id }) => id)),
 ];
@@ -44,7 +58,7 @@ export function examine(
     for (const node of subjectsOf(check, nodes)) {
       try {
         for (const found of check.find(node, nodes, failures))
-          report.add(check, node.address, found);
+          report.add(check, node.address, withRestartRule(found, node));
       } catch (error) {
         if (!(error instanceof Unread)) throw error;
         report.skip(node.address, error.message, check.id);
@@ -59,6 +73,14 @@ function subjectsOf({ on }: Check, nodes: readonly Reading[]): Reading[] {
   return nodes.filter(({ role }) =>
     on === 'server' ? role !== 'sentinel' : on === 'any' || on === role,
   );
+}
+
+/** Any check may advise a restart, which at the wrong time stops a synchronous group. */
+function withRestartRule(found: Found, node: Reading): Found {
+  if (!isMember(node) || !found.cure.includes('`SHUTDOWN')) return found;
+  const others = node.number('group_size') - 1;
+  const rule = `Restart a member of a synchronous group only while its master shows group_acknowledging_members:${others}, and the master only after a failover.`;
+  return { ...found, cure: `${found.cure} ${rule}` };
 }
 
 class Report {

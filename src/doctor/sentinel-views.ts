@@ -58,7 +58,20 @@ export function nodesOf({ master, replicas, sentinels }: Group): Fields[] {
   return [master, ...replicas, ...sentinels];
 }
 
-function readingOf(seen: Fields, all: readonly Reading[]): Reading | undefined {
+/** The name under which Sentinels know a master or replica, and the reading of their master. */
+export function monitoredWith(
+  server: Reading,
+  all: readonly Reading[],
+): { name: string; master: Reading | undefined } | undefined {
+  const group = all
+    .flatMap((node) => groupsOf(node) ?? [])
+    .find(({ master, replicas }) =>
+      [master, ...replicas].some((seen) => readingOf(seen, [server])),
+    );
+  return group && { name: group.name, master: readingOf(group.master, all) };
+}
+
+export function readingOf(seen: Fields, all: readonly Reading[]): Reading | undefined {
   const idOf = (node: Reading) =>
     node.role === 'sentinel' ? String(node.replies.get('SENTINEL MYID')) : node.text('run_id');
   return all.find((node) => node.address === addressOf(seen) || idOf(node) === seen['runid']);

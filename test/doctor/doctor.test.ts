@@ -7,7 +7,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { LOAD } from '../../src/doctor/checks/load.js';
-import { CHECK_IDS } from '../../src/doctor/examine.js';
+import { CHECK_IDS, examine } from '../../src/doctor/examine.js';
 import { Reading } from '../../src/doctor/reading.js';
 import { createCluster, createSentinels } from '../../src/index.js';
 import { distFile } from '../support/dist.js';
@@ -16,7 +16,7 @@ import { freePort } from '../support/ports.js';
 import { text } from '../support/resp-client.js';
 import { spawnSync } from '../support/run-sync.js';
 import { TcpProcess } from '../support/tcp-process.js';
-import { CLUSTER, SERVERS } from './cures/index.js';
+import { CLUSTER, GROUP, SERVERS } from './cures/index.js';
 import { doctor, expectHealthy, finding, report } from './harness.js';
 
 const opened = new Opened();
@@ -177,7 +177,17 @@ test.each([['--scan'], ['PING'], ['--ignore', 'nothing'], ['--ignore'], ['-p', '
   },
 );
 
+test('a cure that restarts a member of a synchronous group says when that is safe', () => {
+  const cureWith = (lines: string) =>
+    examine([new Reading('a:1', `# All\r\nrole:slave\r\naof_health:replaced\r\n${lines}`)])
+      .findings[0].cure;
+  expect(cureWith('group_name:g\r\ngroup_size:3')).toMatch(
+    /SHUTDOWN.*group_acknowledging_members:2/,
+  );
+  expect(cureWith('')).not.toContain('group');
+});
+
 test('a test follows the cure of each check', () => {
-  const followed = [...SERVERS, ...CLUSTER].map(({ finding }) => finding.split(' ')[1]);
+  const followed = [...SERVERS, ...CLUSTER, ...GROUP].map(({ finding }) => finding.split(' ')[1]);
   expect([...new Set(followed)].sort()).toEqual(CHECK_IDS.toSorted());
 });

@@ -68,7 +68,12 @@ function ofReplication(node: Reading): Neighbor[] {
     .filter(({ port, state }) => state === 'online' && port !== '0');
   const history = node.text('master_replid');
   const replicas = others.map((one) => neighbor(one, history, 'other'));
-  if (node.role === 'master') return replicas;
+  // A member of a synchronous group that waits is no replica yet, and may have another history.
+  const members = node
+    .lines('replication', 'group_member')
+    .filter(({ port, state }) => (state === 'waiting' || state === 'syncing') && port !== '0')
+    .map((one) => neighbor(one, undefined, 'other'));
+  if (node.role === 'master') return [...replicas, ...members];
   const master = { ip: node.text('master_host'), port: node.text('master_port') };
   return [
     neighbor(master, node.text('master_link_status') === 'up' ? history : undefined, 'master'),

@@ -12,6 +12,7 @@ import {
   KEEP_SETTING,
   warningIf,
 } from '../check.js';
+import { isMember } from '../group-views.js';
 import { fieldsOf, itemsOf, type Reading, Unread } from '../reading.js';
 
 const EXPIRY_SECONDS = 14 * DAY_SECONDS;
@@ -59,19 +60,22 @@ export const ACCESS: readonly Check[] = [
     *find(node, all) {
       // Other servers show whether masterauth is set only by giving the password away.
       if (!node.isRespd || node.text('master_link_status') === 'down') return;
-      if (node.role === 'master' && !failsOver(node, all)) return;
+      if (node.role === 'master' && !failsOver(node, all) && !isMember(node)) return;
+      // Without a term, the master of a synchronous group may have another replication ID.
+      const shared = isMember(node) && node.role === 'master' ? 'group_name' : 'master_replid';
       const needsLogin = (peer: Reading) =>
-        peer.text('master_replid') === node.text('master_replid') &&
+        peer.text(shared) === node.text(shared) &&
         peer.role !== node.role &&
         !isDefaultUserOpen(peer);
       const other = all.find(needsLogin);
       if (other === undefined || node.field('INFO limits', 'masterauth_set') !== '0') return;
       // A certificate can take the place of a password.
       if (node.config('tls-replication') === 'yes') return;
+      const ofMaster = isMember(node)
+        ? 'It cannot fetch newer data from that member, as it must after a restart.'
+        : 'After a failover, this node could not become its replica.';
       const effect =
-        node.role === 'replica'
-          ? 'Replication will end at the next reconnect.'
-          : 'After a failover, this node could not become its replica.';
+        node.role === 'replica' ? 'Replication will end at the next reconnect.' : ofMaster;
       yield found(
         'warning',
         [

@@ -7,6 +7,7 @@ import {
   type Check,
   durationText,
   EVERYWHERE,
+  FOLLOW_NEW_MASTER,
   type Found,
   failsOver,
   found,
@@ -17,11 +18,8 @@ import {
   RESET_COUNT,
   warningIf,
 } from '../check.js';
+import { isMember, mistakeOf } from '../group-views.js';
 import type { Failure, Reading } from '../reading.js';
-
-/** What must follow REPLICAOF NO ONE. A server whose file has its old role returns to it at a restart. */
-const FOLLOW_NEW_MASTER =
-  'Send the other replicas, and the old master when it runs, `REPLICAOF HOST PORT` with the address of the promoted replica. Finally send `CONFIG REWRITE` to every server that has a configuration file, so that it keeps its new role.';
 
 const GUARD = 'replica-refuse-empty-master';
 /** The default of `min-replicas-max-lag`. */
@@ -34,6 +32,7 @@ export const REPLICATION: readonly Check[] = [
     id: 'replicas-refuse',
     on: 'master',
     *find(node) {
+      if (node.text('group_serving') === '0') return;
       const refused = 'Writes are refused with NOREPLICAS';
       if (node.text('master_yielding') === '1')
         yield found('critical', [
@@ -74,8 +73,9 @@ export const REPLICATION: readonly Check[] = [
     on: 'replica',
     *find(node, all, failures) {
       if (node.text('master_link_status') !== 'down' || node.text('replica_keeps_data')) return;
+      if (mistakeOf(node, all) !== undefined) return;
       const master = masterOf(node, all).address;
-      const error = node.text('master_sync_error');
+      const error = node.text('group_waiting') ?? node.text('master_sync_error');
       const downSeconds = node.number('master_link_down_since_seconds');
       const figures = { master, downSeconds };
       const isRefusing = String(node.replies.get('PING')).includes('MASTERDOWN');
@@ -88,8 +88,8 @@ export const REPLICATION: readonly Check[] = [
           ],
           figures,
         );
-      const state =
-        downSeconds < 0 ? 'has never been up' : `has been down for ${durationText(downSeconds)}`;
+      const untimed = isNewLink(node) ? 'has never been up' : 'is down';
+      const state = downSeconds < 0 ? untimed : `has been down for ${durationText(downSeconds)}`;
       const message = `The link to the master ${master} ${state}.${error ? ` ${error}` : ''}`;
       const cure = linkCure(node, master, all, failures);
       yield found(isRefusing ? 'critical' : 'warning', [message, cure], figures);
@@ -169,6 +169,8 @@ export const REPLICATION: readonly Check[] = [
     *find(node, all) {
       const replicas = node.number('connected_slaves');
       if (!(replicas > 0) || node.text('aof_enabled') === '1' || node.config('save') !== '') return;
+      // A member that restarts empty fetches the data from the others.
+      if (isMember(node)) return;
       const isCache =
         node.number('maxmemory') > 0 && node.text('maxmemory_policy') !== 'noeviction';
       const isForDevelopment = node.config('bind')?.split(' ').every(isLocal) === true;
@@ -206,20 +208,33 @@ function linkCure(
 ): string {
   const state = failures.find(({ address }) => address === master)?.state;
   if (state === 'frozen') return 'The master is frozen. The link returns when the master answers.';
-  const isUp = all.some(({ address }) => address === master);
+  const reading = all.find(({ address }) => address === master);
+  const isUp = reading !== undefined;
+  const awaitsGroup = isMember(replica)
+    ? replica.text('group_waiting') !== undefined
+    : reading?.text('group_term') === '0';
+  if (awaitsGroup)
+    return "The master's synchronous group does not serve. Cure the master's finding group-down.";
+  const caution = isMember(replica) ? '' : ` ${ONLY_WITH_DATA}`;
   // A failover would demote a replica that was promoted by hand, and discard its writes.
   if (!isUp && failsOver(replica, all))
-    return `If the master is down, wait for the failover, and do not promote a replica by hand. If no failover happens, run the doctor again. ${ONLY_WITH_DATA}`;
+    return `If the master is down, wait for the failover, and do not promote a replica by hand. If no failover happens, run the doctor again.${caution}`;
   if (state === 'absent')
-    return `The doctor cannot connect to the master either. If Sentinels monitor it, run the doctor on a Sentinel instead. Otherwise start the master again. ${ONLY_WITH_DATA} If the master is lost, promote a replica with \`REPLICAOF NO ONE\`. ${FOLLOW_NEW_MASTER}`;
+    return `The doctor cannot connect to the master either. If Sentinels monitor it, run the doctor on a Sentinel instead. Otherwise start the master again.${caution} If the master is lost, promote a ${isMember(replica) ? 'member' : 'replica'} with \`REPLICAOF NO ONE\`. ${FOLLOW_NEW_MASTER}`;
   return `${isUp ? 'The master answers the doctor. ' : ''}This replica's log has the cause. If the login is refused, send \`CONFIG SET masterauth PASSWORD\`. ${KEEP_SETTING} If the connection is lost during a full sync, the master's log has the cause. Otherwise check ${isUp ? '' : 'the master and '}the network.`;
+}
+
+/** An intact member of a synchronous group never reports how long its link has been down. */
+function isNewLink(replica: Reading): boolean {
+  return (
+    replica.number('master_link_down_since_seconds') < 0 && replica.text('group_intact') !== '1'
+  );
 }
 
 /** `master_sync_in_progress` is also 1 after a refused login, and 0 while the master delays a sync. */
 function isSyncing(replica: Reading, all: readonly Reading[]): boolean {
   if (replica.number('master_sync_read_bytes') > 0) return true;
-  const isNew = replica.number('master_link_down_since_seconds') < 0;
-  if (isNew && replica.number('master_current_sync_attempts') <= 1) return true;
+  if (isNewLink(replica) && replica.number('master_current_sync_attempts') <= 1) return true;
   const master = masterOf(replica, all).reading;
   return (master?.lines('replication', 'slave') ?? []).some(
     ({ port, state }) => port === replica.text('tcp_port') && state !== 'online',

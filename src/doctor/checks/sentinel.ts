@@ -1,5 +1,6 @@
 /** Checks of what the Sentinels know: whether each master is up, and could fail over. */
 import { type Check, found, ONLY_WITH_DATA } from '../check.js';
+import { isMember } from '../group-views.js';
 import type { Fields, Group, Reading } from '../reading.js';
 import {
   addressOf,
@@ -8,6 +9,7 @@ import {
   isRefusing,
   isSdown,
   nodesOf,
+  readingOf,
   viewsOf,
 } from '../sentinel-views.js';
 import { sameHost } from './replication.js';
@@ -20,7 +22,7 @@ export const SENTINEL: readonly Check[] = [
       for (const group of groups) {
         const { master, name, sentinels } = group;
         const missed = nodesOf(group).filter(
-          (seen) => isSdown(seen) && !isDownForAll(seen, name, all),
+          (seen) => isSdown(seen) && !isDownForAll(seen, name, all) && !asksForFailover(seen, all),
         );
         if (missed.length === 0) continue;
         const nodes = missed.map(addressOf).sort().join(', ');
@@ -57,7 +59,10 @@ export const SENTINEL: readonly Check[] = [
         const forget = isSdown(master)
           ? 'Start it again. Do not send SENTINEL RESET while the master is down.'
           : `Start it again. If it is gone for good, first cure any replica that has no link to its master, because the Sentinels would forget that replica too. Then send \`SENTINEL RESET ${name}\` to each Sentinel, 30 seconds apart.`;
-        const failOver = `Wait for the failover. If none begins, send one Sentinel \`SENTINEL FAILOVER ${name}\`. Then start this server again, or continue its process. ${ONLY_WITH_DATA}`;
+        const caution = replicas.some((seen) => isMember(readingOf(seen, all)))
+          ? ''
+          : ` ${ONLY_WITH_DATA}`;
+        const failOver = `Wait for the failover. If none begins, send one Sentinel \`SENTINEL FAILOVER ${name}\`. Then start this server again, or continue its process.${caution}`;
         for (const [role, nodes, cure, login] of [
           ['master', [master], failOver, serverLogin(name)],
           ['replica', replicas, forget, serverLogin(name)],
@@ -117,7 +122,9 @@ export const SENTINEL: readonly Check[] = [
         if (promotable(group, all).length > 0 || Number(master['num-slaves']) > replicas.length)
           continue;
         const message = `The master of ${name} has no replica that a Sentinel can promote.`;
-        const cure = `Start a replica with \`replicaof ${master['ip']} ${master['port']}\` in its configuration file, and a replica-priority other than 0.`;
+        const cure = isMember(readingOf(master, all))
+          ? 'Start the other members of its synchronous group, with a replica-priority other than 0.'
+          : `Start a replica with \`replicaof ${master['ip']} ${master['port']}\` in its configuration file, and a replica-priority other than 0.`;
         yield found('warning', [message, cure], { replicas: replicas.length }, addressOf(master));
       }
     },
@@ -142,6 +149,11 @@ const SENTINEL_LOGIN = '`SENTINEL CONFIG SET sentinel-pass PASSWORD`';
 
 function serverLogin(name: string): string {
   return `\`SENTINEL SET ${name} auth-pass PASSWORD\` (and correct its auth-user, if any)`;
+}
+
+/** During a full fetch, the master of a synchronous group answers only the Sentinels with an error. */
+function asksForFailover(seen: Fields, all: readonly Reading[]): boolean {
+  return isRefusing(seen) && readingOf(seen, all)?.text('group_term') === '0';
 }
 
 /** A Sentinel that is cut off from a master learns nothing new of that master's replicas and Sentinels. */

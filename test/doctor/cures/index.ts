@@ -5,4 +5,5 @@ import { LOAD, MEMORY } from './memory.js';
 import { REPLICATION, SENTINEL } from './replication.js';
 
 export { CLUSTER } from './cluster.js';
+export { GROUP } from './group.js';
 export const SERVERS = [DISK, MEMORY, LOAD, ACCESS, REPLICATION, SENTINEL].flat();

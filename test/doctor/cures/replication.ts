@@ -6,10 +6,10 @@ import { PUBLIC } from './access.js';
 import type { Case, Cure } from './cure.js';
 import { type Scene, withSentinels } from './scene.js';
 
-const PASSWORDS = ['requirepass pw', 'masterauth pw'];
+export const PASSWORDS = ['requirepass pw', 'masterauth pw'];
 const LACKS_LPUSH = 'rename-command LPUSH ""\n';
 
-async function restart(node, edit = (file: string) => file): Promise<void> {
+export async function restart(node, edit = (file: string) => file): Promise<void> {
   await stop(node);
   writeFileSync(node.file, edit(readFileSync(node.file, 'utf8')));
   await node.run();
@@ -38,7 +38,7 @@ async function loseData(scene: Scene): Promise<void> {
   await scene.master.run();
 }
 
-async function sendToSentinels({ sentinels }: Scene, request: string): Promise<void> {
+export async function sendToSentinels({ sentinels }: Scene, request: string): Promise<void> {
   for (const each of sentinels) expect(await each.text(request)).toBe('+OK');
 }
 

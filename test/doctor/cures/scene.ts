@@ -207,13 +207,22 @@ export async function pair(scene: Scene): Promise<void> {
   if ((await scene.master.text('CONFIG GET requirepass')).endsWith('pw')) scene.args = ['-a', 'pw'];
 }
 
-/** Three Sentinels without a password, which monitor `m` with a quorum of 2. */
 export async function withSentinels(scene: Scene): Promise<void> {
   await pair(scene);
+  await addSentinels(scene);
+}
+
+/** Three Sentinels without a password, which monitor `m` with a quorum of 2. */
+export async function addSentinels(scene: Scene, ...lines: string[]): Promise<void> {
   const login = scene.args.length > 0 ? ['sentinel auth-pass m pw'] : [];
   for (let i = 0; i < 3; i++)
-    await scene.startSentinel(`sentinel monitor m 127.0.0.1 ${scene.master.port} 2`, ...login);
-  for (const each of scene.sentinels) await each.until('INFO sentinel', 'slaves=1,sentinels=3');
+    await scene.startSentinel(
+      `sentinel monitor m 127.0.0.1 ${scene.master.port} 2`,
+      ...login,
+      ...lines,
+    );
+  for (const each of scene.sentinels)
+    await each.until('INFO sentinel', `slaves=${scene.nodes.length - 1},sentinels=3`);
   scene.target = scene.sentinels[0];
 }
 

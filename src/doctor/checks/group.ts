@@ -1,0 +1,96 @@
+/** Checks of whether a synchronous group serves, and would survive a fault. */
+import { infoParts } from '../../text/info-text.js';
+import { type Check, FOLLOW_NEW_MASTER, found } from '../check.js';
+import { isMember, serves, takeSeat } from '../group-views.js';
+import type { Reading } from '../reading.js';
+import { monitoredWith } from '../sentinel-views.js';
+
+interface Seat {
+  readonly seat: number;
+  readonly state: string;
+}
+
+export const GROUP: readonly Check[] = [
+  {
+    id: 'group-down',
+    on: 'master',
+    *find(node, all) {
+      if (!isMember(node) || serves(node)) return;
+      const monitored = monitoredWith(node, all);
+      // The Sentinels send it no clients, and will make it a replica.
+      if (monitored && monitored.master !== node) return;
+      const seats = weakSeats(node);
+      const reason = node.text('group_waiting') ?? seatsText(seats);
+      const isAlone = seats.filter(isLost).length === 2;
+      const cures = [
+        isAlone && failoverCure(monitored?.name),
+        seats.some(isLost)
+          ? lostCure(node)
+          : 'If the message names a cure, follow it. Otherwise wait for the sync.',
+      ];
+      yield found('critical', [
+        `This master of the synchronous group ${node.text('group_name')} does not serve. ${reason}`,
+        cures.filter(Boolean).join(' '),
+      ]);
+    },
+  },
+  {
+    id: 'group-file',
+    on: 'server',
+    *find(node) {
+      const error = node.text('group_file_error');
+      if (error === undefined) return;
+      yield found('critical', [
+        `This member cannot take part in a new term of its synchronous group. ${error}`,
+        'Check the free space and the permissions of the data directory, which no other member may use. The server tries again by itself.',
+      ]);
+    },
+  },
+  {
+    id: 'group-at-risk',
+    on: 'master',
+    *find(node) {
+      if (!serves(node)) return;
+      const name = node.text('group_name');
+      if (node.text('group_size') === '2')
+        return yield found('notice', [
+          `The synchronous group ${name} has two members, so it stops serving if either fails.`,
+          `If it must survive a fault, choose a new name, and start a third member with it. Then send the replica, and then the master, ${takeSeat('NEW-NAME', '3')} and \`CONFIG REWRITE\`.`,
+        ]);
+      const seats = weakSeats(node);
+      if (seats.length === 0) return;
+      yield found('warning', [
+        `One more fault would stop the synchronous group ${name}. ${seatsText(seats)}`,
+        `Do not restart another member. ${seats.some(isLost) ? lostCure(node) : 'Wait for the sync.'}`,
+      ]);
+    },
+  },
+];
+
+/** The other seats that do not acknowledge. One that does is also intact. */
+function weakSeats(master: Reading): Seat[] {
+  return [1, 2, 3].flatMap((seat) => {
+    const { state } = infoParts(master.text(`group_member${seat}`) ?? '');
+    return state === undefined || state === 'acknowledging' ? [] : [{ seat, state }];
+  });
+}
+
+function isLost({ state }: Seat): boolean {
+  return state === 'absent' || state === 'silent';
+}
+
+function seatsText(seats: readonly Seat[]): string {
+  return seats.map(({ seat, state }) => `Seat ${seat} is ${state}.`).join(' ');
+}
+
+function lostCure(master: Reading): string {
+  const join = takeSeat(master.text('group_name'), master.text('group_size'));
+  return `Start each missing member. If it does not start, its log says why. If it runs, run the doctor on it. If its INFO has no group_name, send it ${join} and \`CONFIG REWRITE\`. Only if it is lost for good, make sure that it cannot return, and start an empty server with its seat.`;
+}
+
+/** For a master that no member reaches. @param name under which Sentinels monitor it */
+function failoverCure(name: string | undefined): string {
+  const cutOff = 'If both other members run but cannot reach this master';
+  if (name !== undefined) return `${cutOff}, send one Sentinel \`SENTINEL FAILOVER ${name}\`.`;
+  return `If Sentinels monitor this master, run the doctor on a Sentinel instead. If another member is the master already, send this one \`REPLICAOF HOST PORT\` with its address. ${cutOff}, send one of them \`REPLICAOF NO ONE\`. ${FOLLOW_NEW_MASTER}`;
+}
