@@ -50,12 +50,12 @@ export const GROUP_SETUP: readonly Check[] = [
       const sentinelName = monitored?.master === master.reading ? monitored?.name : undefined;
       const isNew = node.text('group_promise') === '0';
       const cure = isNew
-        ? `Send it ${takeSeat(name, node.text('group_size'))} with the seat that no member has, and \`CONFIG REWRITE\`. Its clients wait until all members have joined.`
-        : `To keep its data and end the group, send each member ${LEAVE} and \`CONFIG REWRITE\`. ${returnCure(sentinelName)}`;
+        ? `Send this server ${takeSeat(name, node.text('group_size'))} with the seat that no member has, and \`CONFIG REWRITE\`. Its clients wait until all members have joined.`
+        : `To keep this server's data and end the group, send each member ${LEAVE} and \`CONFIG REWRITE\`. ${returnCure(sentinelName)}`;
       const severity = !isNew && sentinelName !== undefined ? 'critical' : 'warning';
       const unrelated =
         sentinelName === undefined
-          ? `If a member has the wrong address, only send that member ${REPOINT}. Otherwise: `
+          ? `If a member merely has the wrong address, send it ${REPOINT}, and skip the rest. `
           : '';
       yield found(severity, [message, unrelated + cure], {}, master.address);
     },

@@ -22,15 +22,12 @@ export const GROUP: readonly Check[] = [
       const seats = weakSeats(node);
       const reason = node.text('group_waiting') ?? seatsText(seats);
       const isAlone = seats.filter(isLost).length === 2;
-      const cures = [
-        isAlone && failoverCure(monitored?.name),
-        seats.some(isLost)
-          ? lostCure(node)
-          : 'If the message names a cure, follow it. Otherwise wait for the sync.',
-      ];
+      const cure = seats.some(isLost)
+        ? lostCure(node, isAlone ? `${failoverCure(monitored?.name)} ` : '')
+        : 'If the message names a cure, follow it. Otherwise wait for the sync.';
       yield found('critical', [
         `This master of the synchronous group ${node.text('group_name')} does not serve. ${reason}`,
-        cures.filter(Boolean).join(' '),
+        cure,
       ]);
     },
   },
@@ -83,9 +80,10 @@ function seatsText(seats: readonly Seat[]): string {
   return seats.map(({ seat, state }) => `Seat ${seat} is ${state}.`).join(' ');
 }
 
-function lostCure(master: Reading): string {
+/** @param advice precedes the last resort, and ends with a space */
+function lostCure(master: Reading, advice = ''): string {
   const join = takeSeat(master.text('group_name'), master.text('group_size'));
-  return `Start each missing member. If it does not start, its log says why. If it runs, run the doctor on it. If its INFO has no group_name, send it ${join} and \`CONFIG REWRITE\`. Only if it is lost for good, make sure that it cannot return, and start an empty server with its seat.`;
+  return `Start each missing member. If it does not start, its log says why. If it runs, run the doctor on it. If its INFO has no group_name, send it ${join} and \`CONFIG REWRITE\`. ${advice}Only if a member is lost for good, make sure that it cannot return, and start an empty server with its seat.`;
 }
 
 /** For a master that no member reaches. @param name under which Sentinels monitor it */

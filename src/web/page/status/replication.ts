@@ -15,6 +15,7 @@ const STATES: Record<string, string> = {
 };
 
 const YES_NO: Record<string, string> = { 0: 'no', 1: 'yes' };
+const NO_TERM: Record<string, string> = { 0: 'none', '-1': 'unknown' };
 
 /** @returns null if this server has neither a master nor replicas */
 export function replication({ replication: facts = {} }: Info): HTMLElement | null {
@@ -93,8 +94,8 @@ export function group({ replication: facts = {} }: Info): HTMLElement | null {
         reason,
       ),
     factList(
-      [isMaster ? 'Term' : 'Term of the data', Number(term) > 0 ? `${term}` : 'none'],
-      ['Members', `${facts.group_size}`],
+      [isMaster ? 'Term' : 'Term of the data', NO_TERM[term] ?? `${term}`],
+      ['Size', `${facts.group_size}`],
       isMaster && ['Replies wait', meanUsec > 0 ? format.usec(meanUsec) : '–'],
       isMaster && ['Held output', format.bytes(Number(facts.group_held_bytes))],
       isMaster && ['Closed clients', `${facts.group_closed_clients}`],
