@@ -94,10 +94,10 @@ const SERVICE: Case[] = [
     finding: 'critical group-down',
     about: 'one member is down, and the master restarts',
     lines: ['min-replicas-to-write 1'],
-    async cause({ master, replica }) {
+    async cause({ master, nodes, replica }) {
       await stop(replica);
       await restart(master);
-      await master.until('INFO', 'group_member2:state=waiting');
+      await nodes[1].until('INFO', 'group_waiting:');
     },
     async follow(cure, { nodes, replica }) {
       expect(cure.findings[0].message).toContain('Seat 3 has not joined');
@@ -227,7 +227,7 @@ const SERVICE: Case[] = [
       await master.text('CONFIG SET rdb-key-save-delay 2000000');
       await reinstall(replica, 'synchronous-group h 3 3');
       await replica.until('INFO', 'master_sync_error');
-      await replica.text('CONFIG SET synchronous-group "g 3 3"');
+      await replica.client.send('CONFIG', 'SET', 'synchronous-group', 'g 3 3');
       await replica.until('INFO', 'master_sync_in_progress:1');
     },
     async follow(cure, { master }) {
