@@ -11,11 +11,6 @@ export function isMember(node: Reading | undefined): boolean {
   return node?.text('group_name') !== undefined;
 }
 
-/** An idle master reports `group_serving:1` although all other members are silent. */
-export function serves(master: Reading): boolean {
-  return master.text('group_serving') === '1' && master.number('group_acknowledging_members') > 0;
-}
-
 /** The command that gives a server a seat in a group. */
 export function takeSeat(name: string | undefined, size: string | undefined): string {
   return `\`CONFIG SET synchronous-group "${name} SEAT ${size}"\``;
@@ -27,9 +22,7 @@ export function mistakeOf(
   all: readonly Reading[],
 ): 'wrong-seat' | 'follows-replica' | 'follows-outsider' | undefined {
   if (!isMember(replica)) return undefined;
-  // An earlier refusal remains in INFO until a sync has succeeded.
-  const isOld = replica.text('group_waiting') || replica.text('master_sync_in_progress') === '1';
-  const error = isOld ? '' : (replica.text('master_sync_error') ?? '');
+  const error = replica.text('master_sync_error') ?? '';
   const master = masterOf(replica, all).reading;
   if (master ? master.role === 'replica' : IS_REPLICA.test(error)) return 'follows-replica';
   const isUnadmitted =

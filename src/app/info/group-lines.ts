@@ -13,9 +13,9 @@ export function groupLines(out: InfoLines, member: Member, counters: Replication
   out.add('group_data_term', own.position?.term ?? -1);
   out.add('group_intact', own.isIntact ? 1 : 0);
   if (leadership !== undefined) {
-    const { commands, held, leader } = leadership;
+    const { held, leader, serves } = leadership;
     out.add('group_term', leader.term);
-    out.add('group_serving', commands.isServing ? 1 : 0);
+    out.add('group_serving', serves ? 1 : 0);
     out.add('group_acknowledging_members', leadership.acknowledging);
     for (let seat = 1; seat <= group.size; seat++)
       if (seat !== group.seat) out.add(`group_member${seat}`, memberText(leadership, seat));

@@ -1,7 +1,7 @@
 /** Checks of whether a synchronous group serves, and would survive a fault. */
 import { infoParts } from '../../text/info-text.js';
 import { type Check, FOLLOW_NEW_MASTER, found } from '../check.js';
-import { isMember, serves, takeSeat } from '../group-views.js';
+import { takeSeat } from '../group-views.js';
 import type { Reading } from '../reading.js';
 import { monitoredWith } from '../sentinel-views.js';
 
@@ -15,18 +15,17 @@ export const GROUP: readonly Check[] = [
     id: 'group-down',
     on: 'master',
     *find(node, all) {
-      if (!isMember(node) || serves(node)) return;
+      if (node.text('group_serving') !== '0') return;
       const monitored = monitoredWith(node, all);
       // The Sentinels send it no clients, and will make it a replica.
       if (monitored && monitored.master !== node) return;
       const seats = weakSeats(node);
-      const reason = node.text('group_waiting') ?? seatsText(seats);
       const isAlone = seats.filter(isLost).length === 2;
       const cure = seats.some(isLost)
         ? lostCure(node, isAlone ? `${failoverCure(monitored?.name)} ` : '')
         : 'If the message names a cure, follow it. Otherwise wait for the sync.';
       yield found('critical', [
-        `This master of the synchronous group ${node.text('group_name')} does not serve. ${reason}`,
+        `This master of the synchronous group ${node.text('group_name')} does not serve. ${node.text('group_waiting')}`,
         cure,
       ]);
     },
@@ -47,7 +46,7 @@ export const GROUP: readonly Check[] = [
     id: 'group-at-risk',
     on: 'master',
     *find(node) {
-      if (!serves(node)) return;
+      if (node.text('group_serving') !== '1') return;
       const name = node.text('group_name');
       if (node.text('group_size') === '2')
         return yield found('notice', [

@@ -175,6 +175,11 @@ export class Leadership {
     return this.leader.seats.filter((seat) => this.stateOf(seat) === 'acknowledging').length;
   }
 
+  /** For reports. An idle master would still run a command, because none of its offsets is overdue yet. */
+  get serves(): boolean {
+    return this.commands.isServing && this.acknowledging > 0;
+  }
+
   stateOf(seat: Seat<MemberLink>): 'acknowledging' | 'syncing' | 'waiting' | 'silent' {
     if (!seat.link.isAlive) return 'silent';
     if (acknowledges(seat)) return 'acknowledging';

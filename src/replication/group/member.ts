@@ -174,7 +174,7 @@ export class Member {
   /** Called for each connection. */
   beginHandshake(): GroupStep {
     const { group, own } = this;
-    const { failover, log, runId } = this.parts;
+    const { failover, link, log, runId } = this.parts;
     const source = this.leadership?.leader.source;
     own.advance();
     this.step =
@@ -187,7 +187,10 @@ export class Member {
             runId,
             isFailover: failover.state === 'failover-in-progress',
             fileError: () => this.fileError,
-            onAnswered: () => failover.answered(true),
+            onAnswered() {
+              link.syncError = undefined;
+              failover.answered(true);
+            },
           });
     return this.step;
   }
@@ -214,8 +217,7 @@ export class Member {
   /** Why it does not serve, or what its master says that it waits for. */
   get waitReason(): string | undefined {
     const { leadership, step } = this;
-    if (leadership !== undefined)
-      return leadership.commands.isServing ? undefined : leadership.reason;
+    if (leadership !== undefined) return leadership.serves ? undefined : leadership.reason;
     return step instanceof Join && this.parts.link.state === 'handshake' ? step.reason : undefined;
   }
 

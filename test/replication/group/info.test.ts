@@ -1,6 +1,6 @@
 /** What INFO says about the other members, and about the time that replies wait. */
 import { expect, test } from 'vitest';
-import { group } from './rig.js';
+import { group, servers } from './rig.js';
 
 test('a master has a line for each other seat', async () => {
   const { master, second, third, withhold } = await group(3);
@@ -18,9 +18,19 @@ test('a member that is cut off is silent, and one that receives a snapshot is sy
   const { master, release, second, withhold } = await group(3);
   withhold();
   await master.shows('group_member2', 'state=silent,intact=1,ip=10.0.0.2,port=6379');
+  await master.shows('group_serving', '0');
+  expect(master.field('group_waiting')).toContain('acknowledgments are late');
   release();
   await second.restart(() => second.wipe());
   await master.shows('group_member2', 'state=syncing,intact=0,ip=10.0.0.2,port=6379');
+});
+
+test('a refusal leaves INFO as soon as the master answers a join', async () => {
+  const { second, until } = await servers(['orders 1 3', 'typo 2 3']);
+  await until(() => second.field('master_sync_error')?.includes('in group orders'));
+  await second.ask('CONFIG SET synchronous-group "orders 2 3"');
+  await until(() => second.field('group_waiting'));
+  expect(second.field('master_sync_error')).toBeUndefined();
 });
 
 test('the waits of replies are counted, and each reply is written once', async () => {

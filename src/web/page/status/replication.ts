@@ -77,9 +77,7 @@ function replicaTable(facts: Info[string], replicas: [string, string][]) {
 export function group({ replication: facts = {} }: Info): HTMLElement | null {
   if (facts.group_name === undefined) return null;
   const isMaster = facts.role === 'master';
-  // An idle master has not yet noticed that it cannot serve.
-  const silence = facts.group_acknowledging_members === '0' ? 'No other member answers.' : '';
-  const reason = facts.group_waiting ?? silence;
+  const reason = facts.group_waiting ?? '';
   const term = isMaster ? facts.group_term : facts.group_data_term;
   const meanUsec = Number(facts.group_instantaneous_wait_usec);
   return el(
