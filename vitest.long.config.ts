@@ -79,7 +79,7 @@ export default defineConfig({
       project('examples', EXAMPLES, []),
       project('releases', RELEASES, []),
       project('histories', HISTORIES, [], { maxConcurrency: 10 }),
-      project('partitions', PARTITIONS, []),
+      project('partitions', PARTITIONS, [], { maxConcurrency: 10 }),
       project('containers', CONTAINERS, []),
       project('general', GENERAL, [
         CONTAINERS,

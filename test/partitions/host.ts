@@ -1,10 +1,10 @@
 /** A server process in the private network. Tests use its Unix socket, which no fault affects. */
-import { writeFileSync } from 'node:fs';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect } from 'vitest';
 import { distFile } from '../support/dist.js';
 import { text } from '../support/resp-client.js';
 import { ServerProcess } from '../support/server-process.js';
+import { until } from '../support/wait.js';
 import type { Network } from './network.js';
 
 export const PORT = 6379;
@@ -12,6 +12,7 @@ export const PORT = 6379;
 export class Host {
   process!: ServerProcess;
   readonly isSentinel: boolean;
+  private earlierLogs = '';
 
   constructor(
     private readonly network: Network,
@@ -24,10 +25,16 @@ export class Host {
     writeFileSync(join(dir, 'redis.conf'), `protected-mode no\n${lines.join('\n')}\n`);
   }
 
+  /** The output of all its processes. */
+  get log(): string {
+    return this.earlierLogs + (this.process?.output ?? '');
+  }
+
   async start(...options: string[]): Promise<void> {
     const command = [...this.network.enter, ...this.program, 'redis.conf'];
     const args = ['--port', `${PORT}`, '--bind', this.ip, '--bind-source-addr', this.ip];
     if (this.isSentinel) args.push('--sentinel');
+    this.earlierLogs = this.log;
     this.process = ServerProcess.other(command, this.dir, ...args, ...options);
     await this.until('PING', 'PONG');
   }
@@ -39,8 +46,32 @@ export class Host {
   }
 
   async until(request: string, wanted: string | RegExp): Promise<void> {
-    const options = { interval: 100, message: `${request} on ${this.ip}` };
-    await expect.poll(() => this.text(request), options).toMatch(wanted);
+    let reply = '';
+    const matches = async () => {
+      reply = await this.text(request).catch(String);
+      return typeof wanted === 'string' ? reply.includes(wanted) : wanted.test(reply);
+    };
+    const describe = () => `${wanted} from ${request} on ${this.ip}, which replies: ${reply}`;
+    await until(matches, { intervalMs: 100, describe });
+  }
+
+  /** Changes a directive for this and later processes. */
+  async configure(directive: string): Promise<void> {
+    await this.until(`CONFIG SET ${directive}`, '+OK');
+    await this.until('CONFIG REWRITE', '+OK');
+  }
+
+  /** @returns a function that lets it continue */
+  freeze(): () => void {
+    process.kill(this.process.pid, 'SIGSTOP');
+    return () => process.kill(this.process.pid, 'SIGCONT');
+  }
+
+  /** Leaves only the configuration. */
+  emptyDisk(): void {
+    for (const name of readdirSync(this.dir)) {
+      if (name !== 'redis.conf') rmSync(join(this.dir, name), { recursive: true, force: true });
+    }
   }
 
   /** kill -9 */

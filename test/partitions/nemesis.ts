@@ -2,8 +2,6 @@
  * Applies faults to a master and two replicas, and plays a careless operator, who promotes any member
  * however far it lags. The seed fixes the faults, their victims and their lengths.
  */
-import { readdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../differential/random.js';
 import { infoField } from '../support/info.js';
@@ -112,17 +110,13 @@ export class Nemesis {
         return () => rig.network.heal();
       }
       case 'pause':
-        process.kill(victim.process.pid, 'SIGSTOP');
-        return () => process.kill(victim.process.pid, 'SIGCONT');
+        return victim.freeze();
       case 'promotion':
         return () => {};
       default: {
         await this.untilAllIntact();
         await victim.close();
-        const files = readdirSync(victim.dir).filter((name) => name !== 'redis.conf');
-        for (const name of fault === 'restart' ? [] : files) {
-          rmSync(join(victim.dir, name), { recursive: true, force: true });
-        }
+        if (fault === 'restart with an empty disk') victim.emptyDisk();
         const role = victim === this.master ? [] : ['--replicaof', this.master.ip, `${PORT}`];
         return () => victim.start(...role);
       }

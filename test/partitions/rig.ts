@@ -20,13 +20,19 @@ export class Rig {
     private readonly opened: Opened,
     readonly network: Network,
     private readonly keys: readonly string[],
+    private readonly onFailed: typeof onTestFailed,
   ) {
     // They are closed after the hosts, whose end releases any blocked write.
     this.writers = opened.keep(new Writers());
   }
 
-  static async open(opened: Opened, keys: readonly string[]): Promise<Rig> {
-    return new Rig(opened, opened.keep(await Network.open()), keys);
+  /** @param onFailed a concurrent test must pass that of its context */
+  static async open(
+    opened: Opened,
+    keys: readonly string[],
+    onFailed = onTestFailed,
+  ): Promise<Rig> {
+    return new Rig(opened, opened.keep(await Network.open()), keys, onFailed);
   }
 
   get servers(): Host[] {
@@ -37,7 +43,7 @@ export class Rig {
   add(lines: readonly string[], program?: readonly string[]): Host {
     const host = new Host(this.network, this.opened.folder(), this.newAddress(), lines, program);
     this.hosts.push(this.opened.keep(host));
-    onTestFailed(() => console.log(`The log of ${host.ip}:\n${host.process?.output}`));
+    this.onFailed(() => console.log(`The log of ${host.ip}:\n${host.log}`));
     return host;
   }
 
