@@ -1,12 +1,14 @@
 /**
- * Measures what a synchronous group costs: the master's CPU time per request, and the throughput.
+ * Measures what a synchronous group costs: the master's CPU time per request, and the throughput. A
+ * second table sets that beside the writes and the time that faults cost (lib/fault-table.mjs).
  *
- * Three masters have two replicas each: respd in a group, respd without one, and Redis. A SET to Redis
- * is followed by `WAIT 1 0` in the same write, which is the cheapest way to wait for a replica there. All
- * servers and the clients share this machine, so the throughput includes the replicas' work.
+ * Three masters have two replicas each: respd in a group, respd without one, and Redis. Redis is measured
+ * also with `WAIT 1 0` after each SET, in the same write, which is the cheapest way to wait for a replica.
+ * All servers and the clients share this machine, so the throughput includes the replicas' work.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { faultRows, measureFaults } from './lib/fault-table.mjs';
 import { GOALS } from './lib/goals.mjs';
 import { cpuTimeNs } from './lib/process-stats.mjs';
 import { machine, machineLine, marked, median, table, thousands } from './lib/report.mjs';
@@ -48,7 +50,8 @@ const SETUPS = [
   },
 ];
 
-export async function benchGroup() {
+/** @param {{ seed: number }} options */
+export async function benchGroup({ seed }) {
   const about = machine();
   console.log(`## A synchronous group\n\n${machineLine(about)}\n`);
   const results = [];
@@ -63,17 +66,17 @@ export async function benchGroup() {
         await startThree(servers, () => [...redisCommand(), ...options]),
       ];
       for (const row of rows)
-        results.push({ name: row.name, figures: await measure(masters, row) });
+        results.push({ name: row.name, figures: await measure([...masters, masters[2]], row) });
     } finally {
       for (const server of servers) await server.stop();
     }
   }
-  const names = ['group', 'no group', `${redisVersion()}, WAIT 1`];
+  const names = ['group', 'no group', redisVersion(), `${redisVersion()}, WAIT 1`];
   const head = ['', ...names.flatMap((name) => [`${name}: CPU us`, 'requests/s'])];
   const cells = (/** @type {Figures} */ each) => [each.cpuUs.toFixed(1), thousands(each.perSecond)];
   const lines = results.map(({ name, figures }) => [name, ...figures.flatMap(cells)]);
   console.log(table(head, lines));
-  const [group, plain, redis] = results[0].figures.map(({ cpuUs }) => cpuUs);
+  const [group, plain, , redis] = results[0].figures.map(({ cpuUs }) => cpuUs);
   console.log(
     `\nCPU time per SET with 50 connections: ${marked(group / plain, GOALS.group.ofPlain)} of that ` +
       `without a group, and ${marked(group / redis, GOALS.group.ofWait)} of Redis's with WAIT 1.`,
@@ -81,7 +84,26 @@ export async function benchGroup() {
   const broken = [];
   if (group / plain > GOALS.group.ofPlain) broken.push('CPU time per SET, beside no group');
   if (group / redis > GOALS.group.ofWait) broken.push('CPU time per SET, beside WAIT 1');
-  return { name: 'group', machine: about, results, broken };
+  const faults = await compareUnderFaults(seed, results[0].figures);
+  return { name: 'group', machine: about, results, faults, broken };
+}
+
+/** @param {number} seed @param {Figures[]} figures of SET with 50 connections */
+async function compareUnderFaults(seed, [group, , redis, waiting]) {
+  console.log(`\nWrites lost and time without service, under Sentinel, with seed ${seed}:\n`);
+  const faults = await measureFaults(seed);
+  if (!faults) {
+    console.log('Not measured. It needs `unshare --user --net`, and `ip` and `nft` in PATH.');
+    return undefined;
+  }
+  const costs = [redis, waiting, group];
+  const rows = [
+    ...faultRows(faults),
+    ['CPU us per SET', ...costs.map(({ cpuUs }) => cpuUs.toFixed(1))],
+    ['SETs per second', ...costs.map(({ perSecond }) => thousands(perSecond))],
+  ];
+  console.log(table(['', redisVersion(), 'with WAIT 1', 'respd group'], rows));
+  return faults;
 }
 
 /**
@@ -103,7 +125,7 @@ async function startThree(servers, command) {
 
 /**
  * The masters take turns, so that whatever else the machine does affects them alike.
- * @param {BenchServer[]} masters the last one is Redis
+ * @param {BenchServer[]} masters the last one gets WAIT
  * @param {Row} row
  * @returns {Promise<Figures[]>}
  */

@@ -72,7 +72,7 @@ import { benchWeb } from './web.mjs';
  * @property {number} scale multiplies `maxmemory` and the data of full-cache and traces
  * @property {number} minutes the duration of soak
  * @property {number} maxmemoryMb
- * @property {number} seed for shapes
+ * @property {number} seed for shapes and group
  * @property {number} rateMb what soak writes per second
  * @property {string | undefined} checkout of redis-benchmarks-specification
  * @property {string | undefined} earlier a build of respd
@@ -171,7 +171,7 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
                        documents for fulltext [200000] and cluster-search [300000],
                        the larger count of growth [10000]
   --maxmemory 512      in MB, for full-cache, shapes and soak
-  --seed 1             chooses the shapes
+  --seed 1             chooses the shapes, and the order of the faults of group
   --scale 1            multiplies maxmemory and the data written in full-cache and traces
   --minutes 20         the duration of soak
   --rate 5             MB that soak writes per second
