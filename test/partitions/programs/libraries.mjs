@@ -21,9 +21,9 @@ const NODE_REDIS = {
 };
 /** Both outlast a failover, so that a job or a lock that it loses is missed. */
 const JOB_DELAY_MS = 10_000;
-const LOCK_TTL_MS = 20_000;
+const LOCK_TTL_MS = 60_000;
 /** Odd, so that every second request is for the lock of an earlier one. */
-const RETRY_DISTANCE = 41;
+const RETRY_DISTANCE = 11;
 
 const ignore = () => {};
 
