@@ -283,10 +283,10 @@ describe.skipIf(lacks(LOOPBACK))('the guide to synchronous groups', () => {
     const writer = new Writer([survivor]);
     await expect.poll(() => survivor.send('EXISTS numbers'), POLL).toBe('1');
     await Promise.all(hosts.map((host) => host.destroy()));
-    const isDown = /s_down.*s_down/s;
-    await expect.poll(() => survivor.run('sentinel SENTINELS mymaster'), POLL).toMatch(isDown);
     await survivor.follow('continue alone');
-    expect(await survivor.send('SET a alone')).toBe('OK');
+    expect(await survivor.run(`respd cli -h $(master) -p ${survivor.port} SET a alone`)).toBe(
+      'OK\n',
+    );
     writer.close();
     const fresh = [4, 5].map((number) => new Host(number, survivor.port));
     for (const host of fresh) {

@@ -9,6 +9,7 @@ import { Redis } from 'ioredis';
 
 const RETRY_DELAY_MS = 100;
 const REPLICATION_TIMEOUT_MS = 1000;
+const SOCKET_TIMEOUT_MS = 3000;
 const COMMAND_TIMEOUT_MS = 5000;
 
 export class Ledger {
@@ -21,8 +22,8 @@ export class Ledger {
     this.#redis = new Redis({
       sentinels,
       name,
-      // A frozen master closes no connection, so follow the announcements of the Sentinels.
-      failoverDetector: true,
+      // A frozen master closes no connection.
+      socketTimeout: SOCKET_TIMEOUT_MS,
       // A master that was demoted refuses writes.
       reconnectOnError: (error) => error.message.startsWith('READONLY'),
       // ioredis would resend a WAIT without the write before it, which would then confirm nothing.

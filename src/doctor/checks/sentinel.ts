@@ -169,6 +169,6 @@ function promotable({ name, replicas }: Group, all: readonly Reading[]): Fields[
 function moreSentinels({ master, name }: Group, left: readonly Fields[]): string {
   const monitor = `${name} ${master['ip']} ${master['port']} ${master['quorum']}`;
   if (left.length === 0)
-    return `Start the Sentinels that are down. If there are fewer than three, add some on other hosts, with \`sentinel monitor ${monitor}\` and the other settings of ${name} in their configuration files.`;
+    return `Start the Sentinels that are down. If there are fewer than three, add some on other hosts, with \`sentinel monitor ${monitor}\` and the other settings of ${name} in their configuration files. If two have the same \`sentinel myid\` line from a copied file, stop one, delete that line, and start it again.`;
   return `These Sentinels no longer monitor it: ${left.map(addressOf).sort().join(', ')}. Send each of them \`SENTINEL MONITOR ${monitor}\`, and then its settings with SENTINEL SET, including any auth-pass. If the master is being retired, remove it from the other Sentinels too.`;
 }

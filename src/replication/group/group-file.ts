@@ -48,7 +48,8 @@ export class GroupFile {
     if (seatText(saved) === seatText(group)) return saved.promise;
     throw new GroupFileError(
       `${this.path} belongs to 'synchronous-group ${seatText(saved)}', but this server has ` +
-        `'${seatText(group)}'. Each member needs its own dir, and keeps its seat and size.`,
+        `'${seatText(group)}'. Each member needs its own dir, and keeps its seat and size. ` +
+        'Correct the directive, or if these files are a copy, start with an empty dir.',
     );
   }
 

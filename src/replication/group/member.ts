@@ -22,6 +22,8 @@ import type { Position } from './state/position.js';
 const MALFORMED = 'The request is malformed, or from a release that this one cannot work with.';
 const OTHER_DATA = new ReplyError('GROUP This server is not at the position that the fetch names.');
 const NOT_A_MEMBER = 'It is not a member. It needs synchronous-group, and respd 0.10.0 or later.';
+const MEANT_OFF =
+  'If the mode is meant to be off, run CONFIG SET synchronous-group "" on the master.';
 
 export class Member {
   readonly own: OwnState;
@@ -158,7 +160,8 @@ export class Member {
   syncRefusal(client: Client): ReplyError | undefined {
     const { leadership } = this;
     if (leadership === undefined || leadership.held !== undefined) return undefined;
-    leadership.noteRefusal(client, NOT_A_MEMBER);
+    const isAlone = this.own.isBlank && leadership.leader.seats.length === 0;
+    leadership.noteRefusal(client, isAlone ? `${NOT_A_MEMBER} ${MEANT_OFF}` : NOT_A_MEMBER);
     return new ReplyError("NOMASTERLINK Can't SYNC while the synchronous group has no term");
   }
 

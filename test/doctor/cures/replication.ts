@@ -268,6 +268,24 @@ export const SENTINEL: readonly Case[] = [
     follow: (cure, scene) => scene.startSentinel(cure.command('sentinel monitor')),
   },
   {
+    finding: 'warning few-sentinels',
+    about: "one has a copy of another's file",
+    deployment: withSentinels,
+    async cause(scene) {
+      await scene.sentinels.pop().close();
+      const id = (await scene.sentinels[0].text('SENTINEL MYID')).replace(/\W/g, '');
+      const monitor = `sentinel monitor m 127.0.0.1 ${scene.master.port} 2`;
+      await scene.startSentinel(monitor, `sentinel myid ${id}`);
+      for (const each of scene.sentinels) await each.text('SENTINEL RESET m');
+      return monitor;
+    },
+    async follow(cure, scene, monitor) {
+      cure.says('stop one, delete that line, and start it again');
+      await scene.sentinels.pop().close();
+      await scene.startSentinel(monitor);
+    },
+  },
+  {
     finding: 'critical node-down',
     about: 'a frozen master, and a quorum that prevents a failover',
     deployment: withSentinels,

@@ -33,6 +33,14 @@ test('a refusal leaves INFO as soon as the master answers a join', async () => {
   expect(second.field('master_sync_error')).toBeUndefined();
 });
 
+test('only a master that no member has joined suggests that the mode is meant to be off', async () => {
+  const { master, second, until } = await servers(['orders 1 3', '', '']);
+  await until(() => master.field('group_waiting')?.includes('is meant to be off'));
+  await second.ask('CONFIG SET synchronous-group "orders 2 3"');
+  await until(() => !master.field('group_waiting')!.includes('is meant to be off'));
+  expect(master.field('group_waiting')).toContain('It is not a member.');
+});
+
 test('the waits of replies are counted, and each reply is written once', async () => {
   const { master, pass, release, until, withhold } = await group(3);
   const [one, two] = [await master.prepared('PING'), await master.prepared('CONFIG RESETSTAT')];
