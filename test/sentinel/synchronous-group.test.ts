@@ -92,6 +92,7 @@ it.each(['silent', 'absent', 'waiting'])('replaces a master whose members are %s
 
 it.each<[string, (group: ReturnType<typeof watchingGroup>) => unknown]>([
   ['syncs with it', ({ lines }) => lines.set(A, INTACT + seats('syncing'))],
+  ['lags behind it', ({ lines }) => lines.set(A, INTACT + seats('lagging'))],
   ['is not intact', ({ lines }) => lines.set(B, RESTARTED)],
   ['is down', ({ rig }) => rig.servers.delete(B)],
 ])('keeps a master without service if a member %s', (_, change) => {

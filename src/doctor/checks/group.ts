@@ -23,7 +23,7 @@ export const GROUP: readonly Check[] = [
       const isAlone = seats.filter(isLost).length === 2;
       const cure = seats.some(isLost)
         ? lostCure(node, isAlone ? `${failoverCure(monitored?.name)} ` : '')
-        : 'If the message names a cure, follow it. Otherwise wait for the sync.';
+        : `If the message names a cure, follow it. Otherwise ${connectedCure(seats)}`;
       yield found('critical', [
         `This master of the synchronous group ${node.text('group_name')} does not serve. ${node.text('group_waiting')}`,
         cure,
@@ -57,7 +57,7 @@ export const GROUP: readonly Check[] = [
       if (seats.length === 0) return;
       yield found('warning', [
         `One more fault would stop the synchronous group ${name}. ${seatsText(seats)}`,
-        `Do not restart another member. ${seats.some(isLost) ? lostCure(node) : 'Wait for the sync.'}`,
+        `Do not restart another member. ${seats.some(isLost) ? lostCure(node) : `For now, ${connectedCure(seats)}`}`,
       ]);
     },
   },
@@ -77,6 +77,12 @@ function isLost({ state }: Seat): boolean {
 
 function seatsText(seats: readonly Seat[]): string {
   return seats.map(({ seat, state }) => `Seat ${seat} is ${state}.`).join(' ');
+}
+
+function connectedCure(seats: readonly Seat[]): string {
+  return seats.some(({ state }) => state === 'lagging')
+    ? 'check the disk and the CPU of each member that lags, and run the doctor on it.'
+    : 'wait for the sync.';
 }
 
 /** @param advice precedes the last resort, and ends with a space */

@@ -14,6 +14,9 @@ import {
 } from '../sentinel-views.js';
 import { sameHost } from './replication.js';
 
+const ONE_MEMBER_LEFT =
+  'Its synchronous group does not serve with one member. If the others are lost for good, see docs/synchronous-groups.md.';
+
 export const SENTINEL: readonly Check[] = [
   {
     id: 'cut-off',
@@ -59,9 +62,8 @@ export const SENTINEL: readonly Check[] = [
         const forget = isSdown(master)
           ? 'Start it again. Do not send SENTINEL RESET while the master is down.'
           : `Start it again. If it is gone for good, first cure any replica that has no link to its master, because the Sentinels would forget that replica too. Then send \`SENTINEL RESET ${name}\` to each Sentinel, 30 seconds apart.`;
-        const caution = replicas.some((seen) => isMember(readingOf(seen, all)))
-          ? ''
-          : ` ${ONLY_WITH_DATA}`;
+        const members = replicas.filter((seen) => isMember(readingOf(seen, all))).length;
+        const caution = [` ${ONLY_WITH_DATA}`, ` ${ONE_MEMBER_LEFT}`][members] ?? '';
         const failOver = `Wait for the failover. If none begins, send one Sentinel \`SENTINEL FAILOVER ${name}\`. Then start this server again, or continue its process.${caution}`;
         for (const [role, nodes, cure, login] of [
           ['master', [master], failOver, serverLogin(name)],

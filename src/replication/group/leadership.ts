@@ -22,6 +22,8 @@ import type { OwnState } from './state/own-state.js';
 const PING = encodeRequest('ping');
 /** A refused server tries again within a second, so an older refusal has been resolved. */
 const REFUSAL_MS = 3000;
+/** A member lags if it lacks what the stream had this many calls of `keepAlive` ago. */
+const LAG_SECONDS = 3;
 const UNDOES_RESTORE =
   "That data supersedes this server's. If you meant to restore a backup, do that with the mode switched off: see docs/synchronous-groups.md.";
 
@@ -34,6 +36,8 @@ export class Leadership {
   private refusal: { readonly text: string; readonly atMs: number } | undefined = undefined;
   /** The last reason that has been logged, while the master does not serve. */
   private logged: string | undefined = undefined;
+  /** The stream's offset at the last calls of `keepAlive`, oldest first. */
+  private readonly pastOffsets: number[] = new Array(LAG_SECONDS).fill(0);
   private cronMs: number;
 
   /** @param fileError why the last promise could not be saved */
@@ -161,6 +165,8 @@ export class Leadership {
   /** Called once a second. */
   keepAlive(): void {
     this.held?.sample();
+    this.pastOffsets.push(this.parts.history.offset);
+    this.pastOffsets.shift();
     for (const link of [...this.links.values()]) link.keepAlive(() => this.reason);
     const reason = this.commands.isServing ? undefined : this.reason;
     if (reason === this.logged) return;
@@ -170,7 +176,7 @@ export class Leadership {
     else log.warning(`The synchronous group does not serve. ${reason}`);
   }
 
-  /** The members that have caught up in this term, and have lately been heard. */
+  /** The members that keep up with the stream. */
   get acknowledging(): number {
     return this.leader.seats.filter((seat) => this.stateOf(seat) === 'acknowledging').length;
   }
@@ -180,9 +186,11 @@ export class Leadership {
     return this.commands.isServing && this.acknowledging > 0;
   }
 
-  stateOf(seat: Seat<MemberLink>): 'acknowledging' | 'syncing' | 'waiting' | 'silent' {
+  stateOf(seat: Seat<MemberLink>): 'acknowledging' | 'lagging' | 'syncing' | 'waiting' | 'silent' {
     if (!seat.link.isAlive) return 'silent';
-    if (acknowledges(seat)) return 'acknowledging';
+    // A member whose disk is full keeps repeating its last acknowledgment.
+    if (acknowledges(seat))
+      return seat.acknowledged! < this.pastOffsets[0]! ? 'lagging' : 'acknowledging';
     return seat.admittedAt !== undefined || seat === this.leader.source ? 'syncing' : 'waiting';
   }
 
@@ -192,7 +200,7 @@ export class Leadership {
       .filter(({ client }) => !this.isMember(client))
       .map(({ name }) => `Replica ${name} is not a member.`);
     const errors = [this.fetchError, this.fileError(), this.recentRefusal];
-    return [explain(this.leader), ...errors, ...outsiders].filter(Boolean).join(' ');
+    return [...errors, explain(this.leader), ...outsiders].filter(Boolean).join(' ');
   }
 
   private get fetchError(): string | undefined {
@@ -207,6 +215,7 @@ export class Leadership {
     const { clients, clock, counters, history, log } = this.parts;
     const { term } = this.leader;
     this.parts.promote();
+    this.pastOffsets.fill(0);
     const resumeInput = (client: Client) => clients.resumeLater(client);
     const ping = () => void this.ping();
     this.hold(new HeldOutput({ clock, counters, history, ping, resumeInput }));

@@ -53,7 +53,7 @@ export const NO_REPORT: Report = {
 };
 
 const REPLICA_LINE = /^slave\d+:ip=([^,\r\n]*),port=(\d+)/gm;
-const ACTIVE_MEMBER = /^group_member\d:state=(acknowledging|syncing)/m;
+const ACTIVE_MEMBER = /^group_member\d:state=(acknowledging|lagging|syncing)/m;
 
 /** @param before the server's previous report @returns undefined if INFO has no valid role */
 export function parseReport(info: string, before: Report): Report | undefined {

@@ -91,6 +91,30 @@ async function withExtra(scene: Scene): Promise<void> {
 
 const SERVICE: Case[] = [
   {
+    finding: 'warning group-at-risk',
+    about: 'a member is connected, but applies nothing',
+    cause: ({ replica }) => replica.text('CLIENT PAUSE 600000 WRITE'),
+    async follow(cure, { replica }) {
+      expect(cure.findings[0].message).toContain('Seat 3 is lagging');
+      cure.says('each member that lags');
+      await replica.text('CLIENT UNPAUSE');
+    },
+  },
+  {
+    finding: 'critical node-down',
+    about: 'two members are down',
+    deployment: underSentinels(),
+    async cause(scene) {
+      await sendToSentinels(scene, 'SENTINEL SET m quorum 4 down-after-milliseconds 2000');
+      for (const node of [scene.master, scene.replica]) await stop(node);
+    },
+    async follow(cure, scene) {
+      cure.says('does not serve with one member');
+      for (const node of [scene.master, scene.replica]) await node.run();
+      await sendToSentinels(scene, 'SENTINEL SET m down-after-milliseconds 30000 quorum 2');
+    },
+  },
+  {
     finding: 'critical group-down',
     about: 'one member is down, and the master restarts',
     lines: ['min-replicas-to-write 1'],
@@ -233,7 +257,7 @@ const SERVICE: Case[] = [
     async follow(cure, { master }) {
       expect(cure.findings[0].message).toContain('Seat 3 is syncing');
       expect(cure.others.map(({ id }) => id)).not.toContain('group-refused');
-      cure.says('Wait for the sync');
+      cure.says('wait for the sync');
       await master.text('CONFIG SET rdb-key-save-delay 0');
       await master.text('CLIENT KILL TYPE replica');
     },

@@ -25,6 +25,17 @@ test('a member that is cut off is silent, and one that receives a snapshot is sy
   await master.shows('group_member2', 'state=syncing,intact=0,ip=10.0.0.2,port=6379');
 });
 
+test('a member with a full disk lags, and does not count until it has caught up', async () => {
+  const { master, second } = await group(3, { appendonly: true });
+  second.disk.freeBytes = 0;
+  for (const value of ['a', 'b']) await master.ask(`SET k ${value}`);
+  await master.shows('group_member2', 'state=lagging,intact=1,ip=10.0.0.2,port=6379');
+  const counts = ['group_acknowledging_members', 'group_serving'].map((name) => master.field(name));
+  expect(counts).toEqual(['1', '1']);
+  second.disk.heal();
+  await master.shows('group_acknowledging_members', '2');
+});
+
 test('a refusal leaves INFO as soon as the master answers a join', async () => {
   const { second, until } = await servers(['orders 1 3', 'typo 2 3']);
   await until(() => second.field('master_sync_error')?.includes('in group orders'));
