@@ -200,7 +200,7 @@ export class Leadership {
       .filter(({ client }) => !this.isMember(client))
       .map(({ name }) => `Replica ${name} is not a member.`);
     const errors = [this.fetchError, this.fileError(), this.recentRefusal];
-    return [...errors, explain(this.leader), ...outsiders].filter(Boolean).join(' ');
+    return explain(this.leader, [...errors, ...outsiders]);
   }
 
   private get fetchError(): string | undefined {

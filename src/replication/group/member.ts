@@ -21,7 +21,8 @@ import type { Position } from './state/position.js';
 
 const MALFORMED = 'The request is malformed, or from a release that this one cannot work with.';
 const OTHER_DATA = new ReplyError('GROUP This server is not at the position that the fetch names.');
-const NOT_A_MEMBER = 'It is not a member. It needs synchronous-group, and respd 0.10.0 or later.';
+const NOT_A_MEMBER =
+  'It is not a member. If it is meant to be one, it needs synchronous-group, and respd 0.10.0 or later.';
 const MEANT_OFF =
   'If the mode is meant to be off, run CONFIG SET synchronous-group "" on the master.';
 

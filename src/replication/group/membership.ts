@@ -84,7 +84,8 @@ export class Membership {
     if (next === undefined) {
       log.warning('This server has left its synchronous group. Its replication is asynchronous.');
       if (role.isStandby) this.parts.promote();
-      else if (link.state !== 'connected') link.drop();
+      // The master counts a connection's acknowledgments for as long as that lasts.
+      else link.drop();
       return;
     }
     log.notice(

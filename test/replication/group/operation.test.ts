@@ -48,6 +48,19 @@ test('leaving the group releases held and waiting clients, and deletes group.con
   for (const { disk, info } of all) expect(info + disk.paths()).not.toMatch(/group[_.]/);
 });
 
+test('a replica that has left the group confirms nothing, and frees its seat', async () => {
+  const { master, pass, second, third } = await group(3);
+  third.dies(false);
+  await second.ask('CONFIG SET synchronous-group ""');
+  const writer = master.connect().send('SET k unconfirmed');
+  await pass(1);
+  expect([writer.replies, master.field('group_member2')]).toEqual([[], 'state=absent']);
+  expect([second.field('master_link_status'), master.field('sync_partial_ok')]).toEqual([
+    'up',
+    '1',
+  ]);
+});
+
 test('a master without a term serves its waiting clients when it leaves the group', async () => {
   const { master, pass } = await servers(['orders 1 3']);
   const writer = master.connect().send('INCR n');

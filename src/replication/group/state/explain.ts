@@ -3,19 +3,25 @@ import type { Leader, Link, Seat } from './leader.js';
 import { isAhead } from './position.js';
 import { hasOutsideKeys, mayCompare, wouldEmpty } from './quorum.js';
 
-export function explain(leader: Leader): string {
-  const { seat: ownSeat, size } = leader.group;
+const LAST_RESORT =
+  'If a member is lost for good, start an empty server in its seat, which may lose writes.';
+
+/** @param notes what else the server knows, such as an error */
+export function explain(leader: Leader, notes: readonly (string | undefined)[] = []): string {
+  const { group, offer, seats, source, term } = leader;
+  const { seat: ownSeat, size } = group;
   const sentences = [need(leader)];
   for (let number = 1; number <= size; number++) {
     if (number === ownSeat) continue;
-    const seat = leader.seats.find(({ report }) => report.seat === number);
+    const seat = seats.find(({ report }) => report.seat === number);
     sentences.push(
       seat === undefined
         ? `Seat ${number} has not joined.`
         : `Seat ${number} (${seat.link.name}) ${stateOf(leader, seat)}.`,
     );
   }
-  return sentences.join(' ');
+  const needsAbsent = term === 0 && offer === 0 && source === undefined && seats.length < size - 1;
+  return [...sentences, ...notes, needsAbsent && LAST_RESORT].filter(Boolean).join(' ');
 }
 
 function need({ group, offer, own, seats, source, term }: Leader): string {
@@ -48,11 +54,7 @@ function need({ group, offer, own, seats, source, term }: Leader): string {
   const quorum = own.isIntact
     ? 'one intact member to follow it, or else all members'
     : 'all members to follow it, because it has not been in a term since it started or lost its data';
-  const cure =
-    others.length < group.size - 1
-      ? ' If one is lost for good, start an empty server in its seat, which may lose writes.'
-      : '';
-  return `The master needs ${quorum}.${cure}`;
+  return `The master needs ${quorum}.`;
 }
 
 function stateOf(leader: Leader, seat: Seat<Link>): string {
