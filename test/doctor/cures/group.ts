@@ -210,10 +210,14 @@ const SERVICE: Case[] = [
   {
     finding: 'critical group-file',
     about: 'a member cannot save the next term',
-    async cause({ master, replica }) {
+    async cause(scene) {
+      const { master, replica } = scene;
       rmSync(join(replica.dir, 'group.conf'));
       mkdirSync(join(replica.dir, 'group.conf'));
       await restart(master);
+      // The member is connected only for a moment in each attempt, so the master can only name it.
+      await master.until('INFO', `Seat 3 (${replica.address}) cannot write its group.conf`);
+      scene.target = replica;
     },
     follow(cure, { replica }) {
       expect(cure.findings).toMatchObject([{ node: replica.address }]);
