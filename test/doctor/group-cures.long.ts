@@ -1,5 +1,6 @@
 /** Follows the doctor's cures for synchronous groups. */
-import { followAll } from './cures/cure.js';
+import { Servers } from '../scenarios/servers.js';
+import { followOn } from './cures/cure.js';
 import { GROUP } from './cures/index.js';
 
-followAll(GROUP);
+followOn(new Servers('respd'), GROUP);

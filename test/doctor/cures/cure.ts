@@ -1,7 +1,7 @@
 /** Runs a case: causes a problem, follows the cure that the doctor prints, and checks the deployment. */
 import { expect, test } from 'vitest';
 import type { Finding } from '../../../src/doctor/report.js';
-import { onBoth } from '../../scenarios/servers.js';
+import { onBoth, type Servers } from '../../scenarios/servers.js';
 import { showReply, wordsOf } from '../../support/resp-client.js';
 import type { Kind, TcpProcess } from '../../support/tcp-process.js';
 import { pair, Scene } from './scene.js';
@@ -92,17 +92,19 @@ export class Cure {
 }
 
 export function followAll(cases: readonly Case[]): void {
-  onBoth((servers) => {
-    for (const one of cases.filter(({ only = servers.kind }) => only === servers.kind))
-      test(`${one.finding}: ${one.about}`, async () => {
-        const scene = new Scene(servers, one.lines ?? []);
-        await (one.deployment ?? pair)(scene);
-        await scene.begin();
-        const caused = await one.cause?.(scene);
-        await one.follow(await Cure.of(scene, one.finding), scene, caused);
-        await expectCured(scene, one.finding.split(' ')[1]);
-      });
-  });
+  onBoth((servers) => followOn(servers, cases));
+}
+
+export function followOn(servers: Servers, cases: readonly Case[]): void {
+  for (const one of cases.filter(({ only = servers.kind }) => only === servers.kind))
+    test(`${one.finding}: ${one.about}`, async () => {
+      const scene = new Scene(servers, one.lines ?? []);
+      await (one.deployment ?? pair)(scene);
+      await scene.begin();
+      const caused = await one.cause?.(scene);
+      await one.follow(await Cure.of(scene, one.finding), scene, caused);
+      await expectCured(scene, one.finding.split(' ')[1]);
+    });
 }
 
 async function expectCured(scene: Scene, id: string): Promise<void> {
