@@ -16,7 +16,7 @@ it.each([
   ['redis 6.2', 'CONFIG GET acl-pubsub-default', 'allchannels'],
   ['redis 6.2', 'CONFIG SET maxmemory-clients 1', 'Unsupported CONFIG parameter'],
   ['redis 7.2', 'CONFIG SET maxmemory-policy allkeys-lrm', 'must be one of'],
-  ['redis 7.2', 'CONFIG GET http-*', '[]'],
+  ['redis 7.2', 'CONFIG GET http-* synchronous-*', '[]'],
 ])('%s: %s', async (emulate, line, part) => {
   expect(await (await start(emulate)).ask(line)).toContain(part);
   expect(await (await start('')).ask(line)).not.toContain(part);

@@ -16,7 +16,7 @@ const anyOf = (names: string) =>
 const OWN = anyOf(`http-* rdb-version rdb-stream-backlen rdb-repair-streams backup*
   keep-previous-files replica-refuse-empty-master value-compression* hit-ratio-estimation
   json-max-write-steps json-replay-dialect cluster-one-host cluster-query-*
-  requirepass-file masterauth-file tls-*-pass-file`);
+  requirepass-file masterauth-file tls-*-pass-file synchronous-*`);
 /** The first match counts. Otherwise a directive's own `since` does. */
 const ADDED: readonly [Since, RegExp][] = [
   ['redis 7.2', anyOf('locale-collate set-max-listpack-* cluster-ping-interval *-nodename')],
