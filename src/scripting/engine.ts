@@ -51,6 +51,9 @@ export interface ScriptEngine {
 export interface CodeKeeper {
   /** Whether code of this size would be kept. The code of idle scripts may be dropped for it. */
   makesRoom(bytes: number): boolean;
+  /** Replaces a script that was interpreted with its compiled code. */
+  promote(script: Script): void;
+  /** Replaces compiled code with code that has a further form. */
   replace(script: Script): void;
 }
 
@@ -63,7 +66,7 @@ export interface Script {
   /**
    * Creates an execution. No script code runs until it is first resumed.
    * @param args a request with `keyCount` keys from `firstKey` on, followed by the other arguments;
-   *   they are copied immediately
+   *   it must stay unchanged until the first `resume` has returned
    */
   start(host: ScriptHost, args: Args, firstKey: number, keyCount: number): Execution;
 }

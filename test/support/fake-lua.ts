@@ -89,7 +89,7 @@ export class FakeLua implements LuaRuntime {
     return typeof value === 'number' ? numberToString(value) : String(value);
   }
 
-  needsCompiledCode(): void {}
+  needsGenerators(): void {}
 
   storable(text: string): string {
     return text;

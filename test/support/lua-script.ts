@@ -3,7 +3,7 @@ import { LuaRandom } from '../../src/scripting/lua/lib/math-random.js';
 import { Lua, type LuaOptions } from '../../src/scripting/lua/lua.js';
 import { openLibraries } from '../../src/scripting/lua/sandbox.js';
 import type { LuaValue } from '../../src/scripting/lua/value.js';
-import { expectSameInFirstTier } from './lua-tiers.js';
+import { expectSameInAttempts } from './lua-tiers.js';
 
 export interface Script {
   lua: Lua;
@@ -16,20 +16,20 @@ export interface Script {
 }
 
 export function scriptRunner(options: LuaOptions = {}): Script {
-  const [lua, twin] = [new Lua(options), new Lua(options)];
-  for (const each of [lua, twin]) openLibraries(each, new LuaRandom());
+  const [lua, ...twins] = [1, 2, 3].map(() => new Lua(options));
+  for (const each of [lua, ...twins]) openLibraries(each, new LuaRandom());
   const runWith = (source: string, isTime: () => boolean): [LuaValue[], number] => {
     const run = lua.start(lua.compile(source, '@script'));
     let pauses = 0;
     while (!run.resume(isTime)) pauses++;
-    if (pauses === 0) expectSameInFirstTier(twin, source, '@script', run);
+    if (pauses === 0) expectSameInAttempts(twins, source, '@script', run);
     if (run.error !== undefined) throw new Error(lua.rawToString(run.error.value));
     return [run.result, pauses];
   };
   return {
     lua,
     define(global, value) {
-      for (const each of [lua, twin]) each.globals.setString(global, value);
+      for (const each of [lua, ...twins]) each.globals.setString(global, value);
     },
     run: (source) => runWith(source, () => false)[0],
     pauses: (source) => runWith(source, () => true)[1],

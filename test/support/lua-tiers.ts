@@ -1,9 +1,9 @@
-/** Runs Lua source in both tiers. */
+/** Runs Lua source in every tier. */
 import { expect } from 'vitest';
 import { list, RESTART } from '../../src/scripting/lua/call.js';
 import type { Lua } from '../../src/scripting/lua/lua.js';
 import type { LuaRun } from '../../src/scripting/lua/run.js';
-import { isEvaluable } from '../../src/scripting/lua/tiers.js';
+import { isRestartable } from '../../src/scripting/lua/tiers.js';
 import { LuaError, LuaTable, type LuaValue, typeName } from '../../src/scripting/lua/value.js';
 
 function shown(value: LuaValue, depth = 0): unknown {
@@ -20,17 +20,31 @@ function outcomeOf(result: LuaError | LuaValue[]): unknown {
   return { error: shown(result.value), line: result.place?.line };
 }
 
+/** The two ways to make an attempt at a script. */
+const ATTEMPTS = {
+  'in the first tier': (lua: Lua, source: string, name: string) =>
+    lua.evaluation.run(lua.prepare(source, name).fn, 1e5),
+  'as direct code': (lua: Lua, source: string, name: string) =>
+    lua.direct.run(lua.compile(source, name, lua.globals, 'direct'), () => false),
+};
+
 /**
- * Expects the first tier to restart, or to end as a finished run of compiled code has.
- * @param twin an interpreter that has run the same scripts so far
+ * Expects each attempt to restart, or to end as a finished run of generators has.
+ * @param twins an interpreter for each of ATTEMPTS, which has run the same scripts so far
  */
-export function expectSameInFirstTier(twin: Lua, source: string, name: string, run: LuaRun): void {
-  const result = isEvaluable(source)
-    ? twin.evaluation.run(twin.prepare(source, name).fn, 1e5)
-    : RESTART;
-  if (result === RESTART) twin.start(twin.compile(source, name)).resume();
-  else {
-    const outcome = outcomeOf(result instanceof LuaError ? result : list(result));
-    expect(outcome, 'in the first tier').toEqual(outcomeOf(run.error ?? run.result));
-  }
+export function expectSameInAttempts(
+  twins: Lua[],
+  source: string,
+  name: string,
+  run: LuaRun,
+): void {
+  Object.entries(ATTEMPTS).forEach(([title, attempt], i) => {
+    const twin = twins[i];
+    const result = isRestartable(source) ? attempt(twin, source, name) : RESTART;
+    if (result === RESTART) twin.start(twin.compile(source, name)).resume();
+    else {
+      const outcome = outcomeOf(result instanceof LuaError ? result : list(result));
+      expect(outcome, title).toEqual(outcomeOf(run.error ?? run.result));
+    }
+  });
 }

@@ -1,7 +1,7 @@
 /**
  * The calling convention, and the messages that generators yield to the driver (run.ts).
  *
- * Most Lua functions are compiled twice:
+ * Except in direct code (attempt.ts), most Lua functions are compiled twice:
  *
  *     generator (`body`)   can pause anywhere
  *     plain form (`raw`)   an ordinary function: several times faster, but cannot pause
@@ -17,7 +17,7 @@ import { type Coroutine, LuaError, type LuaValue, type Results, type Steps } fro
 /** From a plain form: run the generator instead. From an operator: a metamethod is needed. */
 export const BAIL = Symbol('bail') as unknown as Results & undefined;
 
-/** Thrown in the first tier: compile the script, and run it again (tiers.ts). */
+/** Thrown in an attempt (attempt.ts): run the script again, as generators. */
 export const RESTART = new LuaError('restart', true);
 
 /** Stands in for a script's result: pass the last command's reply through unchanged. */

@@ -4,7 +4,8 @@
  */
 
 import { NO_CODE_GENERATION } from '../../platform/code-generation.js';
-import { BAIL, NO_VALUES, Segment, TailCall } from './call.js';
+import type { Attempt } from './attempt.js';
+import { BAIL, NO_VALUES, TailCall } from './call.js';
 import { enterFrame, leaveByTail } from './frames.js';
 import type { ChunkOptions } from './generate/expressions.js';
 import { findNumbers } from './generate/numbers.js';
@@ -13,6 +14,7 @@ import { writeChunk } from './generate/statements.js';
 import {
   argTable,
   forNumber,
+  makeDirect,
   makeFunction,
   makePermanent,
   makeRecord,
@@ -97,6 +99,7 @@ export function canCompile(): boolean {
 
 /**
  * Instantiates the main function of a chunk.
+ * @param attempt runs direct code
  * @param tracer receives the debugger hooks of traced code
  * @throws LuaError if V8 cannot compile the code
  */
@@ -104,12 +107,14 @@ export function makeMain(
   rt: Interpreter,
   compiled: Compiled,
   env: LuaTable,
+  attempt: Attempt,
   tracer?: object,
 ): LuaFunction {
   const { caches, chunk, make, records, sites } = compiled;
   try {
     return make(HELPERS, {
       $rt: rt,
+      $A: attempt,
       $D: tracer,
       $next: rt.iterators.next,
       $ipairs: rt.iterators.ipairs,
@@ -137,9 +142,9 @@ const HELPERS = {
   $B: BAIL,
   $N: NO_VALUES,
   $P: PAUSE,
-  $Segment: Segment,
   $TailCall: TailCall,
   $fn: makeFunction,
+  $direct: makeDirect,
   $makePermanent: makePermanent,
   $enter: enterFrame,
   $isOfLua: operators.isOfLua,
@@ -181,6 +186,7 @@ const NAME = /\$[A-Za-z]+/g;
 /** The per-chunk values that are passed to generated code. */
 interface ChunkParts {
   readonly $rt: Interpreter;
+  readonly $A: Attempt;
   readonly $D: object | undefined;
   readonly $next: LuaFunction | undefined;
   readonly $ipairs: LuaFunction | undefined;
@@ -193,7 +199,7 @@ interface ChunkParts {
 /** The line of generated code that declares the used helpers, inline caches and records. */
 function declarations(out: Output, code: string): string {
   const helpers = [...new Set(code.match(NAME))].filter((name) => name in HELPERS);
-  let line = `const { ${helpers} } = $h, { $rt, $D, $next, $ipairs, $E, $S } = $k`;
+  let line = `const { ${helpers} } = $h, { $rt, $A, $D, $next, $ipairs, $E, $S } = $k`;
   out.fieldNames.forEach((_, i) => {
     line += `, $C${i} = $k.$caches[${i}]`;
   });

@@ -9,6 +9,7 @@
  *
  * The behaviour follows eval.c and function_lua.c of Redis 7.2.
  */
+import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import { latin1Text } from '../../text/latin1.js';
@@ -28,7 +29,7 @@ import { Tracer } from './debug/tracer.js';
 import { type ExecutionHome, LuaExecution } from './execution.js';
 import { LuaRandom } from './lib/math-random.js';
 import { LibraryApi } from './library-api.js';
-import { Lua, type LuaOptions } from './lua.js';
+import { Lua, type LuaOptions, type ScriptForm } from './lua.js';
 import {
   API_NAMES,
   addCommon,
@@ -36,10 +37,19 @@ import {
   RedisLibrary,
   type ServerVersion,
 } from './redis-lib.js';
+import { type Restartable, RestartableExecution } from './restartable.js';
 import { forbidUnknown, type LibraryOptions, openLibraries, protect } from './sandbox.js';
 import { Shape } from './shape.js';
 import { grownSize, nilArray } from './table.js';
-import { CompiledScript, EvaluatedScript, isEvaluable, type TierHome } from './tiers.js';
+import {
+  type Code,
+  CompiledScript,
+  EvaluatedScript,
+  GeneratorScript,
+  isRestartable,
+  Source,
+  type TierHome,
+} from './tiers.js';
 import { ReplyMaker } from './to-reply.js';
 import { LuaError, type LuaFunction, LuaTable, type LuaValue } from './value.js';
 
@@ -64,7 +74,7 @@ class State implements HostHolder, ExecutionHome {
   readonly maker = new ReplyMaker();
   readonly redis: RedisLibrary;
   readonly globals: LuaTable;
-  private readonly execution: LuaExecution;
+  protected readonly execution: LuaExecution;
   host: ScriptHost | undefined = undefined;
   readonly shouldYield = () => this.host!.shouldYield();
   readonly isResp3 = () => this.host!.resp === 3;
@@ -86,11 +96,12 @@ class State implements HostHolder, ExecutionHome {
   }
 
   get bytes(): number {
-    return INTERPRETER_BYTES + this.lua.compiled.bytes;
+    return INTERPRETER_BYTES + this.lua.compiled.bytes + this.redis.journal.bytes;
   }
 
   forgetLastRun(): void {
     this.execution.forget();
+    this.redis.journal.forget();
     this.lua.begin();
     this.lua.globals = this.globals;
   }
@@ -102,10 +113,14 @@ class State implements HostHolder, ExecutionHome {
 
   /** Starts a function. Only one can run at a time. */
   begin(host: ScriptHost, fn: LuaFunction, args: LuaValue[]): LuaExecution {
+    this.enter(host);
+    return this.execution.begin(fn, args);
+  }
+
+  protected enter(host: ScriptHost): void {
     this.host = host;
     // An earlier script may have replaced the thread's globals with setfenv(0, …).
     this.lua.globals = this.globals;
-    return this.execution.begin(fn, args);
   }
 
   /** Runs the parser or the compiler. @throws ScriptSyntaxError */
@@ -170,11 +185,17 @@ export class LuaEngine implements ScriptEngine {
 
 /** The interpreter for EVAL scripts. */
 class ScriptState extends State implements TierHome {
-  /** Without the second tier, a script could fail halfway. */
+  /** Without a compiler, a script that restarts would fail halfway. */
   private readonly evaluates: boolean;
   /** Slots of KEYS and ARGV in the globals table. They are stable because it is read-only. */
   private readonly keysSlot: number;
   private readonly argvSlot: number;
+  private readonly restartable: RestartableExecution;
+  /** What the latest attempt began with. */
+  private args = NO_ARGUMENTS;
+  private firstKey = 0;
+  private keyCount = 0;
+  private randomState = DOUBLE_FIELD;
 
   constructor(
     private readonly options: LuaEngineOptions,
@@ -183,6 +204,10 @@ class ScriptState extends State implements TierHome {
     super(options, random, false);
     this.evaluates = options.compilesAtOnce !== true && canCompile();
     const { globals } = this;
+    this.restartable = new RestartableExecution(this.execution, this.redis.journal, () => {
+      random.state = this.randomState;
+      this.setArguments(this.args, this.firstKey, this.keyCount);
+    });
     this.redis.addEvalOnly();
     if (options.isRedis6) this.redis.keepErrorTexts();
     globals.setString('KEYS', new LuaTable());
@@ -196,44 +221,63 @@ class ScriptState extends State implements TierHome {
 
   /** @throws ScriptSyntaxError */
   newScript(source: string, keeper: CodeKeeper): Script {
-    if (!this.evaluates || !isEvaluable(source)) return this.compileScript(source);
+    if (!isRestartable(source))
+      return new GeneratorScript(this, this.compileScript(source, 'generators'));
     const { fn, tokens } = this.checked(() => this.lua.prepare(source, SCRIPT_CHUNK, this.globals));
-    return new EvaluatedScript(this, source, fn, tokens, keeper);
+    const parsed = new Source(this, source, tokens, keeper);
+    if (this.evaluates) return new EvaluatedScript(parsed, fn);
+    return new CompiledScript(parsed, this.compileScript(source, 'direct'), undefined);
   }
 
-  compileScript(source: string, tracer?: Tracer): CompiledScript {
+  compileScript(source: string, form: ScriptForm, tracer?: Tracer): Code {
     const { globals, lua } = this;
-    const isReply = tracer === undefined;
-    const fn = this.checked(() => lua.compile(source, SCRIPT_CHUNK, globals, isReply, tracer));
-    return new CompiledScript(this, fn);
+    const fn = this.checked(() => lua.compile(source, SCRIPT_CHUNK, globals, form, tracer));
+    return { fn, bytes: lua.compiledBytes };
   }
 
   /** @throws ScriptSyntaxError */
   compileTraced(source: string, probe: Probe): Script {
     const tracer = new Tracer(this.lua, probe, SCRIPT_CHUNK);
-    return new TracedScript(this.compileScript(source, tracer), this.redis, tracer);
+    const script = new GeneratorScript(this, this.compileScript(source, 'generators', tracer));
+    return new TracedScript(script, this.redis, tracer);
   }
 
-  checkpoint(): () => void {
-    const { argvSlot, keysSlot, random } = this;
-    const { slots } = this.globals;
-    const { state } = random;
-    const keys = (slots[keysSlot] as LuaTable).array.slice();
-    const argv = (slots[argvSlot] as LuaTable).array.slice();
-    return () => {
-      random.state = state;
-      slots[keysSlot] = sequence(keys);
-      slots[argvSlot] = sequence(argv);
-    };
+  startGenerators(
+    fn: LuaFunction,
+    host: ScriptHost,
+    args: Args,
+    firstKey: number,
+    keyCount: number,
+  ): Execution {
+    this.setArguments(args, firstKey, keyCount);
+    this.redis.journal.close();
+    return this.begin(host, fn, NO_VALUES);
+  }
+
+  startAttempt(
+    script: Restartable,
+    host: ScriptHost,
+    args: Args,
+    firstKey: number,
+    keyCount: number,
+  ): Execution {
+    this.setArguments(args, firstKey, keyCount);
+    this.args = args;
+    this.firstKey = firstKey;
+    this.keyCount = keyCount;
+    this.randomState = this.random.state;
+    this.enter(host);
+    return this.restartable.begin(script);
   }
 
   override forgetLastRun(): void {
     super.forgetLastRun();
+    this.args = NO_ARGUMENTS;
     this.setArguments(NO_ARGUMENTS, 0, 0);
   }
 
-  /** Begins a run. KEYS gets the `keyCount` arguments from `firstKey` on, and ARGV the rest. */
-  setArguments(args: Args, firstKey: number, keyCount: number): void {
+  /** KEYS gets the `keyCount` arguments from `firstKey` on, and ARGV the rest. */
+  private setArguments(args: Args, firstKey: number, keyCount: number): void {
     const { slots } = this.globals;
     const { argvSlot, keysSlot } = this;
     if (this.options.isRedis6) this.random.seed(0);

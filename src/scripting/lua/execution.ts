@@ -24,8 +24,8 @@ export interface ExecutionHome {
 }
 
 /**
- * Most scripts are short and complete in their plain form (call.ts). A LuaRun is created only if
- * there is no plain form or it bails out.
+ * Runs a function that is compiled to generators. A LuaRun is created only if it has no plain form
+ * (call.ts), or that bails out.
  */
 export class LuaExecution implements Execution, Run {
   failure: ScriptFailure | undefined = undefined;
@@ -72,8 +72,10 @@ export class LuaExecution implements Execution, Run {
 
   /** Sets the outcome of a function that was run in another way. */
   end(outcome: Results | LuaError): void {
-    if (outcome instanceof LuaError) this.failure = failureOf(outcome, this.home);
-    else this.result = first(outcome);
+    const hasFailed = outcome instanceof LuaError;
+    this.run = undefined;
+    this.failure = hasFailed ? failureOf(outcome, this.home) : undefined;
+    this.result = hasFailed ? undefined : first(outcome);
   }
 
   kill(message: string): void {
@@ -94,17 +96,10 @@ export class LuaExecution implements Execution, Run {
     const before = lua.enterRun(this);
     try {
       lua.begin();
-      lua.replay.begin();
-      const results =
-        this.args.length === 0 ? lua.tryPlain0(this.fn) : lua.tryPlain(this.fn, this.args);
-      if (results === BAIL) {
-        lua.replay.rewind();
-        return false;
-      }
-      lua.replay.end();
+      const results = lua.tryPlain(this.fn, this.args);
+      if (results === BAIL) return false;
       this.result = first(results);
     } catch (thrown) {
-      lua.replay.end();
       this.failure = failureOf(lua.asLuaError(thrown), this.home);
     } finally {
       lua.enterRun(before);

@@ -3,7 +3,6 @@
  * libraries. lua.ts implements it.
  */
 import type { FrameHolder } from './frames.js';
-import type { Replay } from './replay.js';
 import type { LuaRuntime } from './runtime.js';
 import type { Place, Site } from './site.js';
 import type {
@@ -23,7 +22,6 @@ export interface Interpreter extends LuaRuntime, FrameHolder {
   iterators: Iterators;
   /** The shortcut for `return redis.call(…)`. */
   passing: Passing;
-  readonly replay: Replay;
   /** Steps left until the next clock check. */
   budget: number;
   /** Resets the counters and limits for a new script. */
@@ -55,6 +53,9 @@ export interface Interpreter extends LuaRuntime, FrameHolder {
   /** Calls a function's plain form. Returns BAIL if there is none or it bails out. */
   tryPlain(fn: LuaValue, args: LuaValue[]): Results;
 
+  /** Restarts an attempt (attempt.ts) if a call would take much of V8's stack. */
+  checkArguments(callee: LuaValue, args: readonly LuaValue[]): void;
+
   /** luaL_where: "user_script:1: " for a stack level (1 is the library's caller), or ''. */
   where(level: number): string;
   /** The current run, if there is one. */
@@ -76,7 +77,7 @@ export interface Iterators {
 }
 
 /**
- * Reply pass-through. When a script ends with `return redis.call(…)`, the reply need not be
+ * Reply pass-through. When direct code ends with `return redis.call(…)`, the reply need not be
  * converted to a Lua value and back. `body` is then called in place of `fn`, and returns PASSED if
  * the reply can be copied unchanged.
  */

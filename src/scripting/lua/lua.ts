@@ -11,7 +11,8 @@
  *
  * A script must not block the event loop, so each Lua function becomes a JavaScript generator that
  * can pause anywhere. Generators are slow, so a simple function also gets a "plain form": an
- * ordinary function that is tried first and bails out to the generator (call.ts).
+ * ordinary function that is tried first and bails out to the generator (call.ts). A hot EVAL script
+ * becomes "direct code" instead: only ordinary functions, which restart it if it must pause (attempt.ts).
  *
  * Work is counted in steps, each roughly one Lua operation. When `budget` runs out, the script
  * yields PAUSE and the driver checks the clock (pace.ts). Allocations are counted in `charged` and
@@ -30,6 +31,7 @@ import { stackOf } from '../../platform/stack-trace.js';
 import { totalHeapLimit } from '../../platform/v8-heap.js';
 import { isStringTooLong } from '../../text/latin1.js';
 import { ownString } from '../../text/own-string.js';
+import { Attempt, DirectAttempt } from './attempt.js';
 import {
   BAIL,
   DEPTH_FULL,
@@ -53,10 +55,9 @@ import { Failed, finished } from './lib/finished.js';
 import { CHECK_BYTES, type Heap, ScriptMemory, scriptHeap } from './memory.js';
 import { indexMeta, lessMeta } from './metamethods.js';
 import { numberToString } from './number-text.js';
-import { callError, index, less, metamethod } from './operators.js';
+import { callError, index, isOfLua, less, metamethod } from './operators.js';
 import { FIRST_STEPS, Pace } from './pace.js';
 import { errorAt } from './placed-error.js';
-import { Replay } from './replay.js';
 import { LuaRun } from './run.js';
 import { Chunk, chunkTitle, type Place, Site } from './site.js';
 import { type Level, SCRIPT_PREFIX, stackLevels } from './stack.js';
@@ -102,6 +103,12 @@ const CALLS_AFTER_REFILL = 200_000;
 /** A plain form that has bailed out this often is disabled. */
 const MAX_BAILS = 8;
 
+/** Generators pass longer lists to a Lua function on a new segment, which an attempt cannot do. */
+const MAX_ATTEMPT_ARGUMENTS = 250;
+
+/** How an EVAL script is compiled: see tiers.ts. */
+export type ScriptForm = 'direct' | 'generators';
+
 const NOTHING_PASSES: Passing = { fn: undefined, body: () => BAIL };
 
 /**
@@ -142,7 +149,6 @@ export class Lua implements Interpreter {
 
   iterators: Iterators = {};
   passing: Passing = NOTHING_PASSES;
-  readonly replay = new Replay();
   /** See frames.ts. */
   frame: CallFrame | undefined = undefined;
   lostCallers = 0;
@@ -154,6 +160,7 @@ export class Lua implements Interpreter {
   private readonly forgotten = new FinalizationRegistry<string>((name) => this.chunks.delete(name));
   readonly compiled = new CompiledCache();
   readonly evaluation: Evaluation;
+  readonly direct: DirectAttempt = new DirectAttempt(this);
   /** Estimated memory of the most recently compiled chunk. */
   compiledBytes = 0;
   private chunkCount = 0;
@@ -286,6 +293,7 @@ export class Lua implements Interpreter {
       return this.enterOnce(this.callHandler(callee, site), [callee, ...args], site);
     }
     if (site !== this.librarySite) this.callSite = site;
+    this.checkArguments(callee, args);
     if (!callee.isStepped) return finished((callee.body as PlainBody)(...args));
     const results = this.tryPlain(callee, args);
     return results === BAIL ? this.beginStepped(callee, args, site) : finished(results);
@@ -420,14 +428,6 @@ export class Lua implements Interpreter {
     this.reached = undefined;
   }
 
-  /** Whether a plain form that has run a command must bail out, so that the script can pause. */
-  mustPause(): boolean {
-    if (this.budget >= 0) return false;
-    if (this.run?.isTime() !== false) return true;
-    this.refill();
-    return false;
-  }
-
   // --- services for libraries
   // ----------------------------------------------------------------------
 
@@ -461,7 +461,7 @@ export class Lua implements Interpreter {
 
   /** A stable fake address for an object, for tostring. */
   private addressOf(object: object): number {
-    this.needsCompiledCode();
+    this.needsGenerators();
     let address = this.addresses.get(object);
     if (address === undefined) {
       address = 0x55d0_0000_0000 + ++this.addressCount * 0x40;
@@ -530,7 +530,7 @@ export class Lua implements Interpreter {
   }
 
   private levels(count: number): Level[] {
-    this.needsCompiledCode();
+    this.needsGenerators();
     this.budget -= LEVELS_STEPS;
     const levels: Level[] = stackLevels((name) => this.chunks.get(name)?.deref(), count);
     for (const site of this.run?.segmentSites() ?? []) levels.push({ site });
@@ -548,8 +548,12 @@ export class Lua implements Interpreter {
 
   // --- limits --------------------------------------------------------------------------------------
 
-  needsCompiledCode(): void {
-    if (this.run === this.evaluation) throw RESTART;
+  needsGenerators(): void {
+    if (this.run instanceof Attempt) throw RESTART;
+  }
+
+  checkArguments(callee: LuaValue, args: readonly LuaValue[]): void {
+    if (args.length > MAX_ATTEMPT_ARGUMENTS && isOfLua(this, callee)) this.needsGenerators();
   }
 
   storable(text: string): string {
@@ -565,13 +569,13 @@ export class Lua implements Interpreter {
   }
 
   memoryInUse(): number {
-    this.needsCompiledCode();
+    this.needsGenerators();
     return this.heap.used();
   }
 
   private checkMemory(wanted: number): void {
     if (this.charged <= CHECK_BYTES) return;
-    this.needsCompiledCode();
+    this.needsGenerators();
     const isExceeded = this.memory.isExceeded(this.charged, wanted);
     this.charged = 0;
     if (isExceeded) throw new LuaError('not enough memory');
@@ -609,10 +613,10 @@ export class Lua implements Interpreter {
     source: string,
     chunkName: string,
     env: LuaTable = this.globals,
-    isReply = false,
+    form?: ScriptForm,
     tracer?: object,
   ): LuaFunction {
-    this.needsCompiledCode();
+    this.needsGenerators();
     // Only what a running script loads is cached here. The server keeps scripts and libraries.
     const isKept = this.run !== undefined;
     const isFramed = this.frame !== undefined || namesEnvironments(source);
@@ -622,13 +626,14 @@ export class Lua implements Interpreter {
       const newChunk = (title: string, name: string) => this.newChunk(title, name);
       // The code keeps names that are cut from the source.
       const text = isKept ? ownString(source) : source;
-      const options = { isFramed, isReply, isTraced: tracer !== undefined };
+      const [isScript, isDirect] = [form !== undefined, form === 'direct'];
+      const options = { isFramed, isScript, isDirect, isTraced: tracer !== undefined };
       compiled = compile(newChunk, text, ownString(chunkName), options);
       if (isKept) this.compiled.add(text, compiled);
     }
     this.spend(compiled.sites.length);
     this.compiledBytes = compiled.bytes;
-    return makeMain(this, compiled, env, tracer);
+    return makeMain(this, compiled, env, this.direct, tracer);
   }
 
   /** Converts any thrown value into a Lua error. */

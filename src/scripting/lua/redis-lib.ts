@@ -18,7 +18,7 @@ import { BAIL, PASSED } from './call.js';
 import type { Tracer } from './debug/tracer.js';
 import { countedError, errorText, newError, ReplyReader } from './from-reply.js';
 import type { Interpreter } from './interpreter.js';
-import type { Journal } from './journal.js';
+import { Journal } from './journal.js';
 import { pure, quickFunction } from './lib/finished.js';
 import { stringToNumber } from './number-text.js';
 import { placedError } from './placed-error.js';
@@ -73,12 +73,11 @@ export class RedisLibrary {
   readonly table = new LuaTable();
   /** Set while the running script is being debugged. */
   tracer: Tracer | undefined = undefined;
-  /** Set while a script runs that has begun in the first tier. */
-  journal: Journal | undefined = undefined;
+  readonly journal = new Journal();
   private readonly reader: ReplyReader;
 
   constructor(
-    private readonly lua: LuaRuntime & Pick<Interpreter, 'passing' | 'replay'>,
+    private readonly lua: LuaRuntime & Pick<Interpreter, 'passing'>,
     private readonly holder: HostHolder,
     version: ServerVersion,
   ) {
@@ -86,14 +85,11 @@ export class RedisLibrary {
     const { table } = this;
     const add = (name: string, body: PlainBody) => table.setString(name, lua.plain(name, body));
     const call = lua.plain('call', this.caller(true, false));
-    const pcall = lua.plain('pcall', this.caller(false, false));
-    call.isReplayed = true;
-    pcall.isReplayed = true;
     table.setString('call', call);
-    table.setString('pcall', pcall);
+    add('pcall', this.caller(false, false));
     lua.passing = { fn: call, body: this.caller(true, true) };
     addCommon(table, lua, version, (level, text) => {
-      if (this.journal?.isLogged() !== true) this.host.log(level, text);
+      if (!this.journal.isLogged()) this.host.log(level, text);
     });
     add('setresp', (...args: LuaValue[]) => this.setResp(args));
     table.setString(
@@ -160,14 +156,10 @@ export class RedisLibrary {
       // biome-ignore lint/complexity/noArguments: see above
       const given = arguments;
       const { request } = library.host;
-      const { replay } = library.lua;
-      if (replay.left > 0) return replay.next();
       let wrong = given.length === 0 ? NO_ARGUMENTS : undefined;
       request.begin();
       for (let i = 0; i < given.length && wrong === undefined; i++) wrong = put(request, given[i]);
-      return replay.keep(
-        wrong === undefined ? library.run(raises, passes) : library.wrong(wrong, raises),
-      );
+      return wrong === undefined ? library.run(raises, passes) : library.wrong(wrong, raises);
     };
   }
 
@@ -180,9 +172,8 @@ export class RedisLibrary {
   /** Runs the command in the request buffer. */
   private run(raises: boolean, passes: boolean): LuaValue {
     const { host, journal } = this;
-    if (journal?.isReplaying === true) return this.replayed(journal, raises);
-    const refusal = host.call();
-    journal?.record(host, refusal);
+    if (journal.left > 0) return this.replayed(raises);
+    const refusal = journal.isRecording ? journal.record(host) : host.call();
     this.lua.spend(COMMAND_STEPS + ((host.callMicros * STEPS_PER_MICRO) | 0));
     if (refusal !== undefined) return this.refused(refusal, raises);
     const { reply, replyEnd, replyStart } = host;
@@ -190,8 +181,9 @@ export class RedisLibrary {
     return this.converted(reply, replyStart, replyEnd, raises);
   }
 
-  private replayed(journal: Journal, raises: boolean): LuaValue {
-    const answer = journal.replay(this.host);
+  private replayed(raises: boolean): LuaValue {
+    const answer = this.journal.replay(this.host);
+    this.lua.spend(COMMAND_STEPS);
     if (typeof answer === 'string') return this.refused(answer, raises);
     return this.converted(answer.reply, answer.replyStart, answer.replyEnd, raises);
   }
@@ -209,7 +201,7 @@ export class RedisLibrary {
   }
 
   private mayRun(args: LuaValue[]): LuaValue {
-    this.lua.needsCompiledCode();
+    this.lua.needsGenerators();
     const wrong = putArguments(this.host, args);
     if (wrong !== undefined) throw this.raised(newError(wrong));
     const may = this.host.mayRun();

@@ -47,9 +47,9 @@ export interface LuaRuntime {
 
   /**
    * Call it before anything that would differ if the script ran again: a lasting change, or a result
-   * that depends on more than the arguments. In the first tier, it restarts the script (tiers.ts).
+   * that depends on more than the arguments. In an attempt, it restarts the script (attempt.ts).
    */
-  needsCompiledCode(): void;
+  needsGenerators(): void;
   /** Call it on a result that was cut from another string. Copies it if it may outlive the run. */
   storable(text: string): string;
   /**

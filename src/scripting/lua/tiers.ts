@@ -1,31 +1,26 @@
 /**
- * The two tiers of an EVAL script. Generating and compiling JavaScript takes as long as hundreds of
- * runs, which many scripts never have.
+ * The tiers of an EVAL script. Generating and compiling JavaScript takes as long as hundreds of runs,
+ * which many scripts never have. Generators can pause, but are slower and much larger than direct code.
  *
- *     source ──parse──> evaluated (evaluate/) ──has done enough work, and the cache has room──> compiled
- *                           └──RESTART: compile now, and run again with the journal's replies──────^
+ *     source ──parse──> interpreted ──is hot, and the cache has room──> direct code
+ *                            └──RESTART──> generators <──────RESTART────────┘
  *
  * A restart is invisible, because a script keeps no Lua state: all that it can reach is read-only or
- * its own. Its arguments and the random generator are restored, and journal.ts covers the server.
- * A function library does keep state, so it is always compiled.
+ * its own. Its arguments and the random generator are restored (restartable.ts), and journal.ts covers
+ * the server. A function library does keep state, so it is always compiled to generators.
  */
 import type { Args } from '../../resp/args.js';
-import type { ReplyWriter } from '../../resp/reply-writer.js';
 import {
   type CodeKeeper,
   type Execution,
   type Script,
-  type ScriptFailure,
   type ScriptHost,
   ScriptSyntaxError,
 } from '../engine.js';
-import { NO_VALUES, RESTART } from './call.js';
-import type { LuaExecution } from './execution.js';
 import { namesEnvironments } from './frames.js';
-import { DIVERGED, Journal } from './journal.js';
-import type { Lua } from './lua.js';
-import type { RedisLibrary } from './redis-lib.js';
-import { LuaError, type LuaFunction, type LuaValue } from './value.js';
+import type { Lua, ScriptForm } from './lua.js';
+import type { Restartable } from './restartable.js';
+import { LuaError, type LuaFunction, type Results } from './value.js';
 
 /** A longer source is compiled at once, while its request can still be refused for lack of heap. */
 const MAX_SOURCE_LENGTH = 128 * 1024;
@@ -38,75 +33,72 @@ const RUN_FUEL = 10;
 const SCRIPT_BYTES = 1300;
 const TOKEN_TREE_BYTES = 100;
 const TOKEN_CODE_BYTES = 250;
+/**
+ * A restart wastes up to a time slice, so a script may have one per this many runs, and otherwise
+ * begins as generators. It can save up for a few, so that a pause of the machine changes nothing.
+ */
+const RUNS_PER_RESTART = 256;
+const MAX_CREDIT = 2 * RUNS_PER_RESTART;
+
+/** A compiled main function, and the memory of its chunk. */
+export interface Code {
+  readonly fn: LuaFunction;
+  readonly bytes: number;
+}
 
 /** The interpreter for EVAL scripts. */
 export interface TierHome {
   readonly lua: Lua;
-  readonly redis: RedisLibrary;
-  setArguments(args: Args, firstKey: number, keyCount: number): void;
-  /** @returns a function that restores the arguments and the random generator */
-  checkpoint(): () => void;
-  begin(host: ScriptHost, fn: LuaFunction, args: LuaValue[]): LuaExecution;
+  /** Whether the running script's time slice is over. */
+  readonly shouldYield: () => boolean;
   /** @throws ScriptSyntaxError */
-  compileScript(source: string): CompiledScript;
+  compileScript(source: string, form: ScriptForm): Code;
+  /** Each of these begins a run, as `Script.start` does. */
+  startGenerators(fn: LuaFunction, ...request: Request): Execution;
+  startAttempt(script: Restartable, ...request: Request): Execution;
 }
 
-export function isEvaluable(source: string): boolean {
+export type Request = [host: ScriptHost, args: Args, firstKey: number, keyCount: number];
+
+/** Whether a script can run in the tiers that restart. */
+export function isRestartable(source: string): boolean {
   return source.length <= MAX_SOURCE_LENGTH && !namesEnvironments(source);
 }
 
-export class CompiledScript implements Script {
+/** A script that always runs as generators. */
+export class GeneratorScript implements Script {
   readonly bytes: number;
 
-  /** @param fn must be the most recently compiled chunk */
   constructor(
     private readonly home: TierHome,
-    readonly fn: LuaFunction,
+    private readonly code: Code,
   ) {
-    this.bytes = home.lua.compiledBytes;
+    this.bytes = code.bytes;
   }
 
   start(host: ScriptHost, args: Args, firstKey: number, keyCount: number): Execution {
-    this.home.setArguments(args, firstKey, keyCount);
-    return this.home.begin(host, this.fn, NO_VALUES);
+    return this.home.startGenerators(this.code.fn, host, args, firstKey, keyCount);
   }
 }
 
-export class EvaluatedScript implements Script {
-  readonly bytes: number;
-  readonly compiledBytes: number;
-  /** The fuel of one run, and what the runs so far have used. */
-  readonly fuel: number;
-  work = 0;
+/** What a restartable script has in every tier. */
+export class Source {
+  /** The estimated memory of one compiled form. */
+  readonly codeBytes: number;
 
   constructor(
     readonly home: TierHome,
-    private readonly source: string,
-    readonly fn: LuaFunction,
-    tokens: number,
-    private readonly keeper: CodeKeeper,
+    readonly text: string,
+    readonly tokens: number,
+    readonly keeper: CodeKeeper,
   ) {
-    this.bytes = SCRIPT_BYTES + source.length + TOKEN_TREE_BYTES * tokens;
-    this.compiledBytes = SCRIPT_BYTES + source.length + TOKEN_CODE_BYTES * tokens;
-    this.fuel = COMPILE_FUEL + TOKEN_FUEL * tokens;
-  }
-
-  start(host: ScriptHost, args: Args, firstKey: number, keyCount: number): Execution {
-    if (this.work > this.fuel) {
-      this.work = 0;
-      const script = this.keeper.makesRoom(this.compiledBytes) ? this.compile() : undefined;
-      if (script instanceof CompiledScript) return script.start(host, args, firstKey, keyCount);
-    }
-    this.home.setArguments(args, firstKey, keyCount);
-    return new FirstTierExecution(this, host);
+    this.codeBytes = SCRIPT_BYTES + text.length + TOKEN_CODE_BYTES * tokens;
   }
 
   /** @returns an error if V8 refuses the code */
-  compile(): CompiledScript | LuaError {
+  compile(form: ScriptForm): Code | LuaError {
     try {
-      const script = this.home.compileScript(this.source);
-      this.keeper.replace(script);
-      return script;
+      return this.home.compileScript(this.text, form);
     } catch (error) {
       if (!(error instanceof ScriptSyntaxError)) throw error;
       return new LuaError(error.message);
@@ -114,60 +106,103 @@ export class EvaluatedScript implements Script {
   }
 }
 
-class FirstTierExecution implements Execution {
-  private readonly journal = new Journal();
-  private readonly inner: LuaExecution;
-  private hasRestarted = false;
+export class EvaluatedScript implements Script, Restartable {
+  readonly bytes: number;
+  readonly compiledBytes: number;
+  /** The fuel of one run, and what the runs so far have used. */
+  private readonly fuel: number;
+  private work = 0;
 
   constructor(
-    private readonly script: EvaluatedScript,
-    host: ScriptHost,
+    private readonly source: Source,
+    private readonly fn: LuaFunction,
   ) {
-    this.inner = script.home.begin(host, script.fn, NO_VALUES);
+    const { codeBytes, text, tokens } = source;
+    this.bytes = SCRIPT_BYTES + text.length + TOKEN_TREE_BYTES * tokens;
+    this.compiledBytes = codeBytes;
+    this.fuel = COMPILE_FUEL + TOKEN_FUEL * tokens;
   }
 
-  get failure(): ScriptFailure | undefined {
-    return this.inner.failure;
+  start(host: ScriptHost, args: Args, firstKey: number, keyCount: number): Execution {
+    const script = this.work > this.fuel ? this.promote() : this;
+    return this.source.home.startAttempt(script, host, args, firstKey, keyCount);
   }
 
-  resume(): boolean {
-    const { inner, journal } = this;
-    const { redis } = this.script.home;
-    redis.journal = journal;
-    try {
-      if (!this.hasRestarted && this.evaluate()) return true;
-      if (!inner.resume()) return false;
-      if (journal.isReplaying && inner.failure === undefined) inner.end(new LuaError(DIVERGED));
-      return true;
-    } finally {
-      redis.journal = undefined;
-    }
+  private promote(): Restartable {
+    const { source } = this;
+    this.work = 0;
+    if (!source.keeper.makesRoom(source.codeBytes)) return this;
+    const direct = source.compile('direct');
+    if (direct instanceof LuaError) return this;
+    const script = new CompiledScript(source, direct, undefined, MAX_CREDIT);
+    source.keeper.promote(script);
+    return script;
   }
 
-  /** @returns false if the script must run again, for which `inner` is then ready */
-  private evaluate(): boolean {
-    const { inner, script } = this;
-    const { evaluation } = script.home.lua;
-    const restore = script.home.checkpoint();
-    const results = evaluation.run(script.fn, script.fuel);
-    script.work += RUN_FUEL + script.fuel - evaluation.fuel;
-    const outcome = results === RESTART ? script.compile() : results;
-    if (!(outcome instanceof CompiledScript)) {
-      inner.end(outcome);
-      return true;
-    }
-    restore();
-    this.journal.rewind();
-    this.hasRestarted = true;
-    inner.begin(outcome.fn, NO_VALUES);
-    return false;
+  attempt(): Results | LuaError {
+    const { evaluation } = this.source.home.lua;
+    const outcome = evaluation.run(this.fn, this.fuel);
+    this.work += RUN_FUEL + this.fuel - evaluation.fuel;
+    return outcome;
   }
 
-  kill(message: string): void {
-    this.inner.kill(message);
+  restart(): Code | LuaError {
+    const { source } = this;
+    const generators = source.compile('generators');
+    if (!(generators instanceof LuaError))
+      source.keeper.promote(new CompiledScript(source, undefined, generators, -RUNS_PER_RESTART));
+    return generators;
+  }
+}
+
+/** It has one form or both. The cache accounts for each combination as a new script. */
+export class CompiledScript implements Script, Restartable {
+  readonly bytes: number;
+  readonly compiledBytes: number | undefined;
+
+  /** @param credit grows by one with each run; while it is negative, runs begin as generators */
+  constructor(
+    private readonly source: Source,
+    private readonly direct: Code | undefined,
+    private readonly generators: Code | undefined,
+    private credit = MAX_CREDIT,
+  ) {
+    this.bytes = (direct?.bytes ?? 0) + (generators?.bytes ?? 0);
+    this.compiledBytes = generators === undefined ? source.codeBytes : undefined;
   }
 
-  writeResult(reply: ReplyWriter): void {
-    this.inner.writeResult(reply);
+  start(host: ScriptHost, args: Args, firstKey: number, keyCount: number): Execution {
+    const { generators, source } = this;
+    if (this.credit < MAX_CREDIT) this.credit++;
+    const script = this.direct === undefined && this.credit >= 0 ? this.promote() : this;
+    return generators !== undefined && script.credit < 0
+      ? source.home.startGenerators(generators.fn, host, args, firstKey, keyCount)
+      : source.home.startAttempt(script, host, args, firstKey, keyCount);
+  }
+
+  private promote(): CompiledScript {
+    const { generators, source } = this;
+    this.credit = -RUNS_PER_RESTART;
+    if (!source.keeper.makesRoom(this.bytes + source.codeBytes)) return this;
+    const direct = source.compile('direct');
+    if (direct instanceof LuaError) return this;
+    const script = new CompiledScript(source, direct, generators, 0);
+    source.keeper.replace(script);
+    return script;
+  }
+
+  attempt(): Results | LuaError {
+    const { lua, shouldYield } = this.source.home;
+    return lua.direct.run(this.direct!.fn, shouldYield);
+  }
+
+  restart(): Code | LuaError {
+    const { direct, source } = this;
+    this.credit = Math.max(0, this.credit) - RUNS_PER_RESTART;
+    if (this.generators !== undefined) return this.generators;
+    const generators = source.compile('generators');
+    if (!(generators instanceof LuaError))
+      source.keeper.replace(new CompiledScript(source, direct, generators, this.credit));
+    return generators;
   }
 }

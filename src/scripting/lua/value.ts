@@ -71,8 +71,6 @@ export class LuaFunction {
   bails = 0;
   /** Whether `raw` has no visible side effects. */
   isPure = false;
-  /** Whether `raw` changes no Lua state and records its results: see replay.ts. */
-  isReplayed = false;
   /** Whether it outlives a script's run: a library function, or a closure that runs reuse. */
   isPermanent = false;
   /** The environment of a Lua function; undefined for a library function. */

@@ -153,11 +153,10 @@ export class Runnables {
 
   /** @throws ReplyError */
   private withCode(cached: CachedScript): Runnable {
-    const kept = cached.script;
-    if (kept !== undefined && kept.compiledBytes === undefined) return cached as Runnable;
-    const script = kept ?? this.recompile(cached);
+    const script = cached.script ?? this.recompile(cached);
     // A script must not run out of heap halfway, when it turns out to need compiling.
-    this.reserve(script.compiledBytes ?? 0);
+    if (script.compiledBytes !== undefined) this.reserve(script.compiledBytes);
+    if (script === cached.script) return cached as Runnable;
     return { script, name: cached.name, flags: cached.flags };
   }
 
@@ -179,8 +178,11 @@ export class Runnables {
   private keeperOf(cached: CachedScript): CodeKeeper {
     const { cache } = this;
     return {
-      makesRoom: (bytes) => cache.compiled.makesRoom(cached, bytes),
-      replace: (script) => {
+      makesRoom: (bytes) =>
+        this.parts.heapRefusal(COMPILING_FACTOR * bytes) === undefined &&
+        cache.compiled.makesRoom(cached, bytes),
+      replace: (script) => cache.compiled.offer(cached, script),
+      promote: (script) => {
         if (cached.wasPromoted) cache.recompiled++;
         cached.wasPromoted = true;
         cache.compiled.offer(cached, script);

@@ -18,7 +18,7 @@ describeWithProgram('lua5.1', 'The Lua interpreter compared with lua5.1', () => 
   it(`prints the same for ${PROGRAMS} programs from seed ${SEED}`, () => {
     const seeds = new Random(SEED);
     const ours = new OurLua();
-    let evaluated = 0;
+    const finished = [0, 0, 0];
     for (let done = 0; done < PROGRAMS; done += BATCH) {
       const programs: string[] = [];
       for (let i = 0; i < BATCH; i++) {
@@ -29,9 +29,13 @@ describeWithProgram('lua5.1', 'The Lua interpreter compared with lua5.1', () => 
       }
       const expected = runByLua51(programs);
       programs.forEach((program, i) => {
-        const early = ours.evaluateProgram(program);
-        if (early !== undefined) evaluated++;
-        for (const [tier, actual] of [early, ours.runProgram(program)].entries()) {
+        const outputs = [
+          ours.attemptProgram(program, 'evaluation'),
+          ours.attemptProgram(program, 'direct'),
+          ours.runProgram(program),
+        ];
+        for (const [tier, actual] of outputs.entries()) {
+          if (actual !== undefined) finished[tier]++;
           if (actual === undefined || actual === expected[i]) continue;
           const title = `Program ${done + i} of seed ${SEED}, in tier ${tier + 1}`;
           expect(actual, `${title}:\n${program}\n`).toBe(expected[i]);
@@ -39,7 +43,8 @@ describeWithProgram('lua5.1', 'The Lua interpreter compared with lua5.1', () => 
       });
     }
     // Most of the others have a type error, which is left to compiled code.
-    expect(evaluated).toBeGreaterThan(PROGRAMS / 3);
+    expect(finished[0]).toBeGreaterThan(PROGRAMS / 3);
+    expect(finished[1]).toBeGreaterThan(PROGRAMS / 2);
   });
 
   it('resolves the stack levels of getfenv and setfenv in the same way', () => {

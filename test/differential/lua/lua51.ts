@@ -15,6 +15,7 @@ import { LuaRandom } from '../../../src/scripting/lua/lib/math-random.js';
 import { stringLibrary } from '../../../src/scripting/lua/lib/string.js';
 import { tableLibrary } from '../../../src/scripting/lua/lib/table.js';
 import { Lua } from '../../../src/scripting/lua/lua.js';
+import { isRestartable } from '../../../src/scripting/lua/tiers.js';
 import type { LuaFunction, LuaTable } from '../../../src/scripting/lua/value.js';
 import { spawnSync } from '../../support/run-sync.js';
 
@@ -65,7 +66,7 @@ function literal(text: string): string {
 }
 
 /** Masks addresses, and the sign of NaN, which V8 does not preserve. */
-function normalized(output: string): string {
+export function normalized(output: string): string {
   return output
     .replace(/(table|function|thread|userdata): (builtin: )?(0x)?[0-9a-f]+/g, '$1: ADDRESS')
     .replace(/-nan/g, 'nan');
@@ -113,7 +114,13 @@ export class OurLua {
     const compiled = lua.plain('compiled', (source: string, env: LuaTable) => {
       try {
         if (lua.run === lua.evaluation) return lua.prepare(source, '=p', env).fn;
-        return lua.compile(source, '=p', env);
+        // No attempt may compile, so the program is compiled outside it.
+        const run = lua.enterRun(undefined);
+        try {
+          return lua.compile(source, '=p', env, run === lua.direct);
+        } finally {
+          lua.enterRun(run);
+        }
       } catch (error) {
         return [undefined, lua.asLuaError(error).value];
       }
@@ -124,11 +131,13 @@ export class OurLua {
     this.run = start.result[0] as LuaFunction;
   }
 
-  /** In the first tier. @returns undefined if the program needs compiled code */
-  evaluateProgram(program: string): string | undefined {
+  /** @returns undefined if the program needs generators */
+  attemptProgram(program: string, tier: 'evaluation' | 'direct'): string | undefined {
     const { lua } = this;
-    const main = lua.plain('', () => lua.evaluation.complete(lua.call(this.run, program)));
-    const output = lua.evaluation.run(main, 1e6);
+    if (!isRestartable(program)) return undefined;
+    const main = lua.plain('', () => lua[tier].complete(lua.call(this.run, program)));
+    const output =
+      tier === 'direct' ? lua.direct.run(main, () => false) : lua.evaluation.run(main, 1e6);
     return output === RESTART ? undefined : normalized(lua.rawToString(output));
   }
 

@@ -15,7 +15,7 @@ function costOf(source: string): { temporaries: number; questions: number } {
   let questions = 0;
   Object.defineProperty(main.body[0].variables[0], 'isNumber', { get: () => ++questions > 0 });
   const out = new Output(new Chunk('', '', ''));
-  writeChunk(out, main, { isFramed: false, isReply: true, isTraced: false });
+  writeChunk(out, main, { isFramed: false, isScript: false, isDirect: false, isTraced: false });
   return { temporaries: new Set(out.code.match(/\$\d+/g)).size, questions };
 }
 

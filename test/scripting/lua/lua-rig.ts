@@ -8,13 +8,13 @@ import { tableLibrary } from '../../../src/scripting/lua/lib/table.js';
 import { Lua, type LuaOptions } from '../../../src/scripting/lua/lua.js';
 import type { LuaRun } from '../../../src/scripting/lua/run.js';
 import type { LuaValue } from '../../../src/scripting/lua/value.js';
-import { expectSameInFirstTier } from '../../support/lua-tiers.js';
+import { expectSameInAttempts } from '../../support/lua-tiers.js';
 
 export class LuaRig {
   readonly lua: Lua;
   readonly printed: string[] = [];
 
-  private twin: Lua | undefined = undefined;
+  private twins: Lua[] | undefined = undefined;
 
   constructor(private readonly options: LuaOptions = {}) {
     this.lua = new Lua(options);
@@ -34,10 +34,10 @@ export class LuaRig {
   run(source: string, args: LuaValue[] = []): string {
     const run = this.start(source, args);
     run.resume();
-    // Two interpreters would disturb each other's view of the heap, and the first tier has no arguments.
+    // Two interpreters would disturb each other's view of the heap, and an attempt has no arguments.
     if (args.length === 0 && this.options.memoryLimit === undefined)
-      expectSameInFirstTier(
-        (this.twin ??= new LuaRig(this.options).lua),
+      expectSameInAttempts(
+        (this.twins ??= [1, 2].map(() => new LuaRig(this.options).lua)),
         source,
         '@user_script',
         run,

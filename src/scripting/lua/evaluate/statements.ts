@@ -45,7 +45,7 @@ class FunctionBuilder extends ExpressionBuilder {
     declare(frame, parameters, args);
     if (arg?.isUsed) declare(frame, [arg], node.usesVararg ? NO_VALUES : [argTable(varargs)]);
     this.body ??= this.block(node.body);
-    run.descend(args.length);
+    run.descend();
     this.body(frame);
     run.rt.depth--;
     return frame.results;

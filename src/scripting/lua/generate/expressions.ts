@@ -19,7 +19,9 @@
  *     $rt          the interpreter (lua.ts)       $E         the environment cell
  *     $S[0]        a site (site.ts)               $C0, $R0   an inline cache, a record
  *     $G1          a lifted generator             $K2, $M3   a reused closure, its factory
- *     $B, $P, $N   BAIL, PAUSE, NO_VALUES         others     see HELPERS in compile.ts
+ *     $B, $P, $N   BAIL, PAUSE, NO_VALUES         $A         the attempt (attempt.ts)
+ *
+ * HELPERS in compile.ts has the others.
  *
  * Evaluation order is observable: PUC Lua reads a function's own locals only when it applies the
  * operator, but every other operand as soon as it reaches it.
@@ -55,8 +57,10 @@ const MAX_LISTED = 50;
 export interface ChunkOptions {
   /** Whether each function has its own environment cell and pushes a frame: see frames.ts. */
   readonly isFramed: boolean;
-  /** Whether the main function's result is the client's reply: see Passing. */
-  readonly isReply: boolean;
+  /** Whether the chunk is an EVAL script, of whose runs no value remains. */
+  readonly isScript: boolean;
+  /** Whether to emit direct code (attempt.ts). Such a chunk is a script, and neither framed nor traced. */
+  readonly isDirect: boolean;
   /** Whether to emit debugger hooks: see debug/tracer.ts. */
   readonly isTraced: boolean;
 }
@@ -73,19 +77,26 @@ interface Head {
 export abstract class ExpressionWriter {
   private temps = 0;
   maxTemps = 0;
-  /** Loop nesting depth at the current point. */
-  protected loops = 0;
 
   constructor(
     protected readonly out: Output,
     protected readonly node: FunctionNode,
-    /** Undefined when generating the generator form. */
+    /** Undefined when generating a generator or direct code. */
     protected readonly plain: PlainForm | undefined,
     protected readonly options: ChunkOptions,
   ) {}
 
   /** Emits a closure and assigns it to `target`. */
   protected abstract closure(node: FunctionNode, target: string): void;
+
+  protected get isGenerator(): boolean {
+    return this.plain === undefined && !this.options.isDirect;
+  }
+
+  /** The code that runs a generator of the runtime, and has its result. */
+  protected finish(steps: string): string {
+    return this.options.isDirect ? `$A.complete(${steps})` : `yield* ${steps}`;
+  }
 
   // --- temporaries
   // ---------------------------------------------------------------------------------
@@ -111,7 +122,7 @@ export abstract class ExpressionWriter {
     const { out } = this;
     let checkedAt = out.lineCount;
     return () => {
-      if (this.plain !== undefined || out.lineCount - checkedAt < CHECKPOINT_LINES) return;
+      if (!this.isGenerator || out.lineCount - checkedAt < CHECKPOINT_LINES) return;
       const site = out.sites.length - 1;
       out.line(`if ($rt.spendAt(${CHECKPOINT_STEPS}, $S[${site}])) yield $P;`, site);
       checkedAt = out.lineCount;
@@ -119,25 +130,12 @@ export abstract class ExpressionWriter {
   }
 
   /**
-   * Emits the metamethod path: if `test` holds, a generator runs `meta`; a plain form bails out.
+   * Emits the metamethod path: if `test` holds, `meta` runs, or a plain form bails out.
+   * @param result receives the value of `meta`
    */
-  protected otherwise(test: string, meta: string, site: number): void {
-    if (this.plain !== undefined) this.out.line(`if (${test}) return $B;`, site);
-    else this.out.line(`if (${test}) ${meta};`, site);
-  }
-
-  /**
-   * Whether this code runs at most once per script run. Its rare paths are then optimized for size:
-   * a `yield*` takes 250 bytes of bytecode, and V8 does not optimize functions larger than 60 KiB.
-   */
-  protected get runsOnce(): boolean {
-    return this.options.isReply && this.node.parent === undefined && this.loops === 0;
-  }
-
-  /** The code for `object[key]` when __index is a function. */
-  private indexMeta(object: string, key: string, site: number): string {
-    const steps = `$indexMeta($rt, ${object}, ${key}, $S[${site}])`;
-    return this.runsOnce ? `yield new $Segment(${steps}, $S[${site}])` : `yield* ${steps}`;
+  protected otherwise(test: string, meta: string, site: number, result = '$r'): void {
+    const then = this.plain === undefined ? `${result} = ${this.finish(meta)}` : 'return $B';
+    this.out.line(`if (${test}) ${then};`, site);
   }
 
   // --- values --------------------------------------------------------------------------------------
@@ -262,7 +260,7 @@ export abstract class ExpressionWriter {
     const site = this.out.site(line);
     const cache = this.out.globalCache(name);
     const test = `(${variable} = $field($rt, $E.env, ${cache}, $S[${site}])) === $B`;
-    this.otherwise(test, `${variable} = ${this.indexMeta('$E.env', text(name), site)}`, site);
+    this.otherwise(test, `$indexMeta($rt, $E.env, ${text(name)}, $S[${site}])`, site, variable);
     return variable;
   }
 
@@ -274,7 +272,7 @@ export abstract class ExpressionWriter {
     // The target may alias an operand, which the metamethod path still needs.
     const result = variable === object || variable === key ? this.temp() : variable;
     const test = `(${result} = $index($rt, ${object}, ${key}, $S[${site}])) === $B`;
-    this.otherwise(test, `${result} = ${this.indexMeta(object, key, site)}`, site);
+    this.otherwise(test, `$indexMeta($rt, ${object}, ${key}, $S[${site}])`, site, result);
     if (result !== variable) this.out.line(`${variable} = ${result};`);
     return variable;
   }
@@ -283,8 +281,7 @@ export abstract class ExpressionWriter {
     const variable = target ?? this.temp();
     const result = variable === object ? this.temp() : variable;
     const test = `(${result} = $field($rt, ${object}, ${this.out.cache(name)}, $S[${site}])) === $B`;
-    const meta = `${result} = ${this.indexMeta(object, text(name), site)}`;
-    this.otherwise(test, meta, site);
+    this.otherwise(test, `$indexMeta($rt, ${object}, ${text(name)}, $S[${site}])`, site, result);
     if (result !== variable) this.out.line(`${variable} = ${result};`);
     return variable;
   }
@@ -401,7 +398,7 @@ export abstract class ExpressionWriter {
   private otherwiseElse(result: string, slow: string, meta: string, site: number): void {
     this.out.line(`else if ((${result} = ${slow}) === $B)`, site);
     if (this.plain !== undefined) this.out.line('return $B;', site);
-    else this.out.line(`${result} = yield* ${meta};`, site);
+    else this.out.line(`${result} = ${this.finish(meta)};`, site);
   }
 
   private concat(e: Binary, target: string | undefined): string {
@@ -419,11 +416,7 @@ export abstract class ExpressionWriter {
       const site = this.out.site(e.line, title(parts[i]), title(parts[i + 1]));
       const args = `$rt, ${values[i]}, ${result}, $S[${site}]`;
       const next = this.temp();
-      this.otherwise(
-        `(${next} = $concat(${args})) === $B`,
-        `${next} = yield* $concatMeta(${args})`,
-        site,
-      );
+      this.otherwise(`(${next} = $concat(${args})) === $B`, `$concatMeta(${args})`, site, next);
       result = next;
     }
     return target === undefined ? result : this.assigned(result, target);
@@ -466,11 +459,7 @@ export abstract class ExpressionWriter {
     const site = this.out.site(e.line);
     this.out.line(`${result} = ${left} === ${right};`);
     const test = `!${result} && typeof ${left} === 'object' && typeof ${right} === 'object' && $takesEq(${left}, ${right})`;
-    this.otherwise(
-      test,
-      `${result} = yield* $equalMeta($rt, ${left}, ${right}, $S[${site}])`,
-      site,
-    );
+    this.otherwise(test, `$equalMeta($rt, ${left}, ${right}, $S[${site}])`, site, result);
     if (e.operator === '~=') return this.assigned(`!${result}`, target);
     return target === undefined ? result : this.assigned(result, target);
   }
@@ -490,7 +479,7 @@ export abstract class ExpressionWriter {
       this.otherwiseElse(result, `$${name}(${args})`, `$${name}Meta(${args})`, site);
     } else {
       const test = `(${result} = $${name}(${args})) === $B`;
-      this.otherwise(test, `${result} = yield* $${name}Meta(${args})`, site);
+      this.otherwise(test, `$${name}Meta(${args})`, site, result);
     }
     if (result !== variable) this.out.line(`${variable} = ${result};`);
     return variable;
@@ -536,14 +525,12 @@ export abstract class ExpressionWriter {
   protected tailCall(e: Call): void {
     const { callee, args } = this.callParts(e, this.head(e));
     const site = this.callSite(e, callee, true);
-    if (this.options.isReply && this.node.parent === undefined && Array.isArray(args)) {
+    if (this.options.isDirect && this.node.parent === undefined && Array.isArray(args)) {
       this.out.line(`if (${callee} === $rt.passing.fn) {`);
-      this.out.line(`$r = $rt.passing.body(${args.join(', ')});`, site);
-      this.leave();
-      this.out.line('return $r;');
+      this.out.line(`$rt.callSite = $S[${site}]; return $rt.passing.body(${args.join(', ')});`);
       this.out.line('}');
     }
-    if (this.plain !== undefined) {
+    if (!this.isGenerator) {
       this.emitCall(e, callee, args, site);
       this.leave();
       this.out.line('return $r;');
@@ -576,7 +563,7 @@ export abstract class ExpressionWriter {
     }
     const site = this.out.site(e.line, left, '', kind, name, isTail);
     // Only library functions read it, and they have no cell.
-    if (!this.out.functions.has(callee))
+    if (!this.options.isDirect && !this.out.functions.has(callee))
       this.out.line(`if (${callee}?.cell === undefined) $rt.callSite = $S[${site}];`);
     return site;
   }
@@ -626,22 +613,21 @@ export abstract class ExpressionWriter {
 
   private emitCall(e: Call, callee: string, args: string[] | string, site: number): void {
     const spread = Array.isArray(args) ? args.join(', ') : `...${args}`;
+    if (this.options.isDirect) {
+      this.out.line(this.directCall(callee, args, `$S[${site}]`));
+      return;
+    }
     if (this.plain !== undefined) {
-      const { isReplayed, pureCalls } = this.plain;
-      const isFree = !pureCalls.has(e);
-      const isKept = isReplayed && !isFree ? ` && !${callee}.isReplayed` : '';
-      const isPure = isFree ? '' : ` || (!${callee}.isPure${isKept})`;
+      const isPure = this.plain.pureCalls.has(e) ? ` || !${callee}.isPure` : '';
       this.out.line(
         `if (!(${callee} instanceof $F) || ${callee}.raw === undefined${isPure}) return $B;`,
       );
       this.out.line(`if (($r = ${callee}.raw(${spread})) === $B) return $B;`, site);
-      if (isKept !== '') this.out.line('if ($rt.budget < 0 && $rt.mustPause()) return $B;');
       return;
     }
     this.emitFast(callee, args, site);
-    if (!Array.isArray(args) || this.runsOnce) {
-      const list = Array.isArray(args) ? `[${spread}]` : args;
-      this.out.line(`$r = yield* $rt.enterDeep(${callee}, ${list}, $S[${site}]);`, site);
+    if (!Array.isArray(args)) {
+      this.out.line(`$r = yield* $rt.enterDeep(${callee}, ${args}, $S[${site}]);`, site);
       return;
     }
     this.out.line('{', site);
@@ -659,8 +645,17 @@ export abstract class ExpressionWriter {
     this.out.line('}');
   }
 
-  /** Emits the epilogue: pops the frame, or decrements a plain form's depth counter. */
+  private directCall(callee: string, args: string[] | string, site: string): string {
+    if (!Array.isArray(args)) return `$r = $A.call(${callee}, ${args}, ${site});`;
+    const list = args.join(', ');
+    if (this.out.functions.has(callee)) return `$r = ${callee}.body(${list});`;
+    const slowly = `$r = $A.callSlowly(${callee}, [${list}], ${site});`;
+    return `if (($r = $A.plainForm(${callee}, ${site})(${list})) === $B) ${slowly}`;
+  }
+
+  /** Emits the epilogue: pops the frame, or decrements the depth of calls. */
   protected leave(): void {
+    if (this.options.isDirect) this.out.line('--$rt.depth;');
     if (this.options.isFramed) this.out.line('$rt.frame = $fr.caller;');
     if (this.plain?.hasCalls) this.out.line(`$rt.plainCount -= ${LEAVE};`);
   }

@@ -13,8 +13,7 @@
  *     end
  *
  * A call can both bail out and have effects. If a later operation may bail out, the plain form
- * therefore calls only pure functions, and in a script's main function also redis.call, whose
- * results are recorded (replay.ts). Functions that contain loops or other functions get no plain
+ * therefore calls only pure functions. Functions that contain loops or other functions get no plain
  * form.
  */
 import type { Call, Expression, FunctionNode, Statement } from '../syntax/tree.js';
@@ -26,24 +25,19 @@ export interface PlainForm {
   /** Calls whose callee must be pure, which is checked at run time. */
   readonly pureCalls: ReadonlySet<Call>;
   readonly hasCalls: boolean;
-  /** Whether those calls may also go to functions whose results are recorded for replay. */
-  readonly isReplayed: boolean;
 }
 
 /** Functions with more AST nodes get no plain form, because it doubles the code. */
 const MAX_NODES = 400;
 
-/**
- * @param isReplayed whether the results of redis.call are replayed to the generator
- * @returns undefined if the function cannot have a plain form
- */
-export function findPlainForm(node: FunctionNode, isReplayed: boolean): PlainForm | undefined {
+/** @returns undefined if the function cannot have a plain form */
+export function findPlainForm(node: FunctionNode): PlainForm | undefined {
   if (node.hasLoops || node.hasFunctions) return undefined;
   const finder = new Finder();
   finder.visitAll(node.body);
   if (finder.fails || finder.nodes > MAX_NODES) return undefined;
   const { isPure, pureCalls, hasCalls } = finder;
-  return { isPure, pureCalls, hasCalls, isReplayed };
+  return { isPure, pureCalls, hasCalls };
 }
 
 /** Whether an operation is certain not to need a metamethod. */

@@ -5,9 +5,11 @@
  * A Lua block becomes a JavaScript block, and a local becomes a `let`. Upvalues are therefore
  * ordinary JavaScript closure variables, and each loop iteration has fresh ones, as Lua requires.
  * Generators check the step budget on function entry, at loop back edges and at intervals in
- * straight-line code, and yield PAUSE when it is used up.
+ * straight-line code, and yield PAUSE when it is used up. Direct code checks it on function entry, at
+ * back edges and before each call of a library function.
  */
 
+import { MAX_DIRECT_DEPTH } from '../attempt.js';
 import type {
   ConditionLoop,
   Expression,
@@ -38,6 +40,8 @@ export function writeChunk(out: Output, main: FunctionNode, options: ChunkOption
 }
 
 class StatementWriter extends ExpressionWriter {
+  /** Loop nesting depth at the current point. */
+  private loops = 0;
   /** Whether a line hook has been emitted in this function yet. */
   private hasTraced = false;
   /** For the debugger: the variables in scope, each with its Lua name and JavaScript expression. */
@@ -57,6 +61,16 @@ class StatementWriter extends ExpressionWriter {
     else this.newClosure(node, target);
   }
 
+  private newClosure(node: FunctionNode, target: string): void {
+    if (this.options.isDirect) this.directClosure(node, target);
+    else this.generatorClosure(node, target);
+  }
+
+  /** Whether this code runs at most once per run of a script. */
+  private get runsOnce(): boolean {
+    return this.options.isScript && this.node.parent === undefined && this.loops === 0;
+  }
+
   /** Whether a function's generator is emitted once per chunk: see `lift`. */
   private isLifted(node: FunctionNode): boolean {
     if (node.parent === undefined || this.options.isTraced || this.options.isFramed) return false;
@@ -65,7 +79,8 @@ class StatementWriter extends ExpressionWriter {
 
   /**
    * Emits a closure that later runs of the script reuse, as long as its upvalues are the same.
-   * Large scripts begin with dozens of helper functions, and would recreate them all on every run.
+   * Large scripts begin with dozens of helper functions, and would recreate them all on every run. V8 also
+   * optimizes a function better if it has only one closure.
    * The reuse is unobservable, because no value outlives a run and this code runs once in each. A
    * closure is kept only if all its upvalues are permanent functions, so it retains no data.
    */
@@ -93,15 +108,27 @@ class StatementWriter extends ExpressionWriter {
     });
   }
 
-  private newClosure(node: FunctionNode, target: string): void {
+  private directClosure(node: FunctionNode, target: string): void {
+    // V8 compiles a parenthesized function eagerly.
+    const [open, close] = node.parent === undefined ? ['(', ')'] : ['', ''];
+    const list = this.parameters(node).join(', ');
+    this.out.line(`${target} = $direct($E, ${open}function (${list}) {`);
+    this.nested(node, undefined);
+    this.out.line(`}${close});`);
+  }
+
+  private parameters(node: FunctionNode): string[] {
+    const names = node.parameters.map(({ id }) => `L${id}`);
+    const usesRest = node.usesVararg || node.arg?.isUsed || this.options.isTraced;
+    return node.isVararg && usesRest ? [...names, '...$V'] : names;
+  }
+
+  private generatorClosure(node: FunctionNode, target: string): void {
     const isMain = node.parent === undefined;
-    const isReply = isMain && this.options.isReply;
     const { isFramed, isTraced } = this.options;
-    const plain = isTraced || isFramed ? undefined : findPlainForm(node, isReply);
+    const plain = isTraced || isFramed ? undefined : findPlainForm(node);
     this.out.onLine?.(node.endLine);
-    const parameters = node.parameters.map(({ id }) => `L${id}`);
-    const usesRest = node.isVararg && (node.usesVararg || node.arg?.isUsed || isTraced);
-    if (usesRest) parameters.push('...$V');
+    const parameters = this.parameters(node);
     const list = parameters.join(', ');
     const maker = `$fn($E, ${plain?.isPure === true}, ${isFramed}, `;
     // V8 compiles a parenthesized function eagerly, so wrap the form that is called first.
@@ -125,8 +152,7 @@ class StatementWriter extends ExpressionWriter {
   /**
    * Lambda lifting: emits a function's generator once per chunk, with its upvalues as parameters.
    * V8 creates a prototype and a hidden class for each new generator function, which takes
-   * microseconds, and scripts recreate their closures on every run. Guarded by `npm run bench --
-   * jobs`.
+   * microseconds, and scripts recreate their closures on every run.
    * @param node a function whose upvalues are never reassigned
    * @returns the code that calls the lifted generator
    */
@@ -195,7 +221,9 @@ class StatementWriter extends ExpressionWriter {
 
   private body(): void {
     const { node, plain } = this;
-    if (plain === undefined)
+    if (this.options.isDirect)
+      this.out.line(`if (++$rt.depth > ${MAX_DIRECT_DEPTH} || --$rt.budget < 0) $A.check();`);
+    else if (plain === undefined)
       this.out.line(
         'if (--$rt.budget < 0 && $rt.spend(0)) yield $P;',
         this.out.laterSite(node.line),
@@ -219,7 +247,7 @@ class StatementWriter extends ExpressionWriter {
     const before = this.visible.length;
     const { loops } = this;
     const checkpoint = this.checkpoints();
-    const mayDivide = this.plain === undefined && !this.options.isTraced;
+    const mayDivide = this.isGenerator && !this.options.isTraced;
     for (const item of mayDivide ? inParts(body) : body) {
       checkpoint();
       if (Array.isArray(item)) this.part(item);
@@ -306,9 +334,10 @@ class StatementWriter extends ExpressionWriter {
 
   /** Emits the end of a loop body, with the budget check at the back edge. */
   private endLoop(line: number): void {
+    const pause = this.options.isDirect ? '$A.check()' : 'yield $P';
     this.out.line('}');
     this.out.line(
-      `if (++$n > ${TURNS} || $rt.budget < 0) { $n = 0; if ($rt.spend(${TURNS})) yield $P; }`,
+      `if (++$n > ${TURNS} || $rt.budget < 0) { $n = 0; if ($rt.spend(${TURNS})) ${pause}; }`,
       this.out.site(line),
     );
     this.traceTurn();
@@ -411,7 +440,7 @@ class StatementWriter extends ExpressionWriter {
         return (value) => {
           const test = `!$setField($rt, $E.env, ${cache}, ${value}, $S[${site}])`;
           const args = `$rt, $E.env, ${text(target.name)}, ${value}, $S[${site}]`;
-          this.otherwise(test, `yield* $setMeta(${args})`, site);
+          this.otherwise(test, `$setMeta(${args})`, site);
         };
       }
       case 'index':
@@ -443,17 +472,13 @@ class StatementWriter extends ExpressionWriter {
       const key = text(target.key.value);
       return (value) => {
         const test = `!$setField($rt, ${object}, ${cache}, ${value}, $S[${site}])`;
-        this.otherwise(
-          test,
-          `yield* $setMeta($rt, ${object}, ${key}, ${value}, $S[${site}])`,
-          site,
-        );
+        this.otherwise(test, `$setMeta($rt, ${object}, ${key}, ${value}, $S[${site}])`, site);
       };
     }
     const key = part(target.key);
     return (value) => {
       const args = `$rt, ${object}, ${key}, ${value}, $S[${site}]`;
-      this.otherwise(`!$setIndex(${args})`, `yield* $setMeta(${args})`, site);
+      this.otherwise(`!$setIndex(${args})`, `$setMeta(${args})`, site);
     };
   }
 
@@ -610,7 +635,8 @@ class StatementWriter extends ExpressionWriter {
     this.out.line('} else {');
     const site = this.out.site(statement.line);
     this.out.line('++$rt.libraryDepth;');
-    this.out.line(`$r = yield* $rt.enter(${f}, [${s}, ${c}], $S[${site}]);`, site);
+    const call = this.options.isDirect ? '$A.call' : 'yield* $rt.enter';
+    this.out.line(`$r = ${call}(${f}, [${s}, ${c}], $S[${site}]);`, site);
     this.out.line('--$rt.libraryDepth;');
     const several = names.map((name, i) => `${name} = $r[${i}];`).join(' ');
     this.out.line(`if (Array.isArray($r)) { ${several} } else ${key} = $r;`);

@@ -37,6 +37,13 @@ export function makeFunction(
   return fn;
 }
 
+/** Creates a closure of direct code. */
+export function makeDirect(cell: EnvCell, body: PlainBody): LuaFunction {
+  const fn = new LuaFunction(body, false, '');
+  fn.cell = cell;
+  return fn;
+}
+
 /** Marks a closure as permanent if all its upvalues are. @returns whether it is */
 export function makePermanent(fn: LuaFunction, upvalues: readonly LuaValue[]): boolean {
   fn.isPermanent = upvalues.every((value) => value instanceof LuaFunction && value.isPermanent);

@@ -76,7 +76,7 @@ function addConversions(lua: LuaRuntime, shared: Shared, options: JsonOptions, t
 function addOptions(lua: LuaRuntime, options: JsonOptions, to: LuaTable): void {
   const add = (name: string, most: number, body: (args: LuaValue[]) => Results) => {
     const checked = (...args: LuaValue[]) => {
-      lua.needsCompiledCode();
+      lua.needsGenerators();
       if (args.length > most) throw lua.argError(most + 1, 'found too many arguments');
       return body(args);
     };

@@ -40,7 +40,7 @@ export function openEnvironments(
   });
 
   plain('setfenv', (...args: LuaValue[]) => {
-    lua.needsCompiledCode();
+    lua.needsGenerators();
     const [which] = args;
     const env: LuaTable = checkTable(lua, args[1], 2, args.length);
     const cell =

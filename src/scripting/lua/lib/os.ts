@@ -13,7 +13,7 @@ export function osLibrary(lua: LuaRuntime): LuaTable {
 
 /** The CPU time of the process, like C's clock(). */
 function cpuSeconds(lua: LuaRuntime): number {
-  lua.needsCompiledCode();
+  lua.needsGenerators();
   const { user, system } = process.cpuUsage();
   return (user + system) / 1e6;
 }

@@ -1,6 +1,4 @@
-/**
- * Scripts that run as plain functions, the fast path: the results are the same as with generators.
- */
+/** Scripts that run as direct code, the fast path: the results are the same as with generators. */
 import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type RigClient, WaitingRig } from '../../support/waiting-rig.js';
@@ -18,10 +16,9 @@ const run = (source: string, args = '0') => ask(`EVAL "${source}" ${args}`);
 
 describe("a script's commands are not run twice", () => {
   test.each([
-    ['setmetatable', 'setmetatable({}, {})'],
-    ['a function of its own', "(loadstring('return 1'))()"],
-    ['pcall', 'pcall(redis.call, KEYS[1])'],
-    ['a library', "(cjson.decode('[]'))[1]"],
+    ['a coroutine', 'coroutine.wrap(function() end)()'],
+    ['an address', 'tostring({})'],
+    ['a stack level', "pcall(error, 'e', 2)"],
   ])('when %s forces the switch to a generator', async (_what, expression) => {
     const two = "redis.call('INCR', KEYS[1]) local b = redis.pcall('INCR', KEYS[1])";
     const source = `local a = ${two} local x = ${expression} return {a, b, redis.call('INCR', KEYS[1])}`;
@@ -30,11 +27,15 @@ describe("a script's commands are not run twice", () => {
     expect(await run(source, '1 n')).toBe('*3 :4 :5 :6');
   });
 
-  test('when its time slice runs out', async () => {
-    const source =
-      "local a = redis.call('INCR', KEYS[1]) local b = redis.call('INCR', KEYS[1]) return a + b";
-    for (let i = 0; i < 1500; i++) await rig.ask(client, `EVAL "${source}" 1 n`);
-    expect(await ask('GET n')).toBe('$4 3000');
+  test('when its time slice runs out, and it can then be killed only if it has not written', async () => {
+    const other = rig.connect();
+    const endless = (command) => `EVAL "redis.call('${command}', 'n') while true do end" 0`;
+    await ask(endless('GET'));
+    expect(await rig.ask(other, 'SCRIPT KILL')).toBe('+OK');
+    await expect.poll(() => ask()).toMatch(/^-ERR Script killed by user.* on @user_script:1/);
+    await ask(endless('INCR'));
+    expect(await rig.ask(other, 'SCRIPT KILL')).toMatch(/^-UNKILLABLE/);
+    expect(rig.info('commandstats', 'cmdstat_incr')).toMatch(/^calls=1,/);
   });
 
   test('when it fails, and no reply leaks into the next script', async () => {
@@ -126,7 +127,10 @@ test('an error in a library function reports the line of the call', async () => 
   }
 });
 
-describe('closures that later runs of a script reuse', () => {
+describe.each([
+  ['direct code', ''],
+  ['generators', 'tostring({})'],
+])('closures that later runs of a script reuse in %s', (_form, first) => {
   test.each([
     ['an argument', 'local x = ARGV[1] local function f() return x end'],
     [
@@ -152,7 +156,7 @@ describe('closures that later runs of a script reuse', () => {
     ],
   ])('see the values of the current run if the upvalue is %s', async (_what, source) => {
     for (const arg of ['a', 'a', 'A', 'A', 'a']) {
-      expect(await run(`${source} return f()`, `0 ${arg}`)).toBe(`$1 ${arg}`);
+      expect(await run(`${first} ${source} return f()`, `0 ${arg}`)).toBe(`$1 ${arg}`);
     }
   });
 
@@ -162,7 +166,7 @@ describe('closures that later runs of a script reuse', () => {
       'for i = 1, 3 do t[function() end] = 1 end ' +
       'local function make() return function() end end t[make()] = 1 t[make()] = 1 ' +
       'local n = 0 for _ in pairs(t) do n = n + 1 end return n';
-    for (let i = 0; i < 3; i++) expect(await run(source)).toBe(':7');
+    for (let i = 0; i < 3; i++) expect(await run(`${first} ${source}`)).toBe(':7');
   });
 });
 
