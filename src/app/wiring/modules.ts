@@ -15,6 +15,7 @@ export function makeModules(server: WiredServer): ModuleParts {
     keyspace,
     log,
     mustWait: () => server.isStopped || isKeyspaceBusy(server),
+    isLoading: () => server.gate.has(ServerGate.Loading),
     setBacklogged: (isFull) => server.gate.set(ServerGate.Backlogged, isFull),
     expireInCluster: (name) => server.cluster?.definitions.expire(name) ?? false,
     propagate: (command) => {

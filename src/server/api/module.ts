@@ -19,6 +19,8 @@ export interface ModuleHost {
   readonly log: Log;
   /** Whether background work must pause: during a load or suspended script, or after shutdown. */
   mustWait(): boolean;
+  /** Whether data is being loaded, and no client can read it yet. */
+  isLoading(): boolean;
   /** While this is set, writes wait for `ModulePart.reduceBacklog`. Only one module may use it. */
   setBacklogged(isFull: boolean): void;
   /** Propagates a command for database 0, outside any client's command. */

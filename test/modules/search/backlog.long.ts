@@ -25,7 +25,8 @@ test('the backlog is bounded in a script, a transaction, a replica and an AOF lo
   const client = await opened.client(master);
   const replica = await opened.client(await opened.server({ dir: opened.folder() }));
   await run(replica, `REPLICAOF 127.0.0.1 ${master.port}`);
-  await run(client, 'FT.CREATE i SCHEMA n NUMERIC', 'WAIT 1 0');
+  // An index that has left out a key is also maintained while an AOF loads.
+  await run(client, 'SET old 1', 'FT.CREATE i SKIPINITIALSCAN SCHEMA n NUMERIC', 'WAIT 1 0');
   const pad = 'x'.repeat(10_000);
   const script = "for i = 1, 400 do redis.call('HSET', i, 'n', i, 'pad', ARGV[1]) end";
   const writes = Array.from({ length: 400 }, (_, i) => ['HSET', `k${i}`, 'n', i, 'pad', pad]);

@@ -25,11 +25,12 @@ export class SearchPart implements ModulePart {
   }
 
   get search(): Search {
-    const { clock, config, keyspace, mustWait, setBacklogged } = this.host;
+    const { clock, config, isLoading, keyspace, mustWait, setBacklogged } = this.host;
     this.engine ??= new (onDemand(Search))({
       clock,
       keyspace,
       directives: config.values,
+      isLoading,
       mustWait,
       setBacklogged,
       expiresInCluster: (name) => this.host.expireInCluster(`index ${name}`),

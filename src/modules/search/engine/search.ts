@@ -22,7 +22,8 @@
  *
  * Indexes belong to database 0, whichever keys SWAPDB puts there. Only their definitions are saved
  * (rdb-aux.ts), and a background scan rebuilds them after loading. An index that has skipped its initial scan
- * is rebuilt from the keys that it held, so that dropping it never deletes the others.
+ * is rebuilt from the keys that it held, so that dropping it never deletes the others. The writes of an AOF are
+ * left to that scan too, unless such an index covers their key.
  */
 
 import Denque from 'denque';
@@ -62,6 +63,7 @@ export interface SearchParts {
   readonly clock: { micros(): number; monotonicNow(): number; defer(callback: () => void): void };
   /** Whether background work must not touch the keys now. */
   mustWait(): boolean;
+  isLoading(): boolean;
   setBacklogged(isFull: boolean): void;
   /** Whether the cluster takes over a TEMPORARY index that has expired here. Other shards may still use it. */
   expiresInCluster(name: string): boolean;
@@ -305,7 +307,12 @@ export class Search implements KeyspaceObserver {
     const grownBytes = backlog.takeGrowth();
     if (db.index !== 0) return;
     const key = textAt(bytes, 0, bytes.length);
-    if (this.byPrefix.itemsFor(key).length === 0) return;
+    const indexes = this.byPrefix.itemsFor(key);
+    if (indexes.length === 0) return;
+    if (this.parts.isLoading() && indexes.every(isUnbuilt)) {
+      for (const index of indexes) this.scanAfterLoad(index);
+      return;
+    }
     const isDeleted = entryOf(db, key) === 0;
     if (by === 'server' && isDeleted) {
       // Expired or evicted. Unindex it now, so that eviction sees the memory that was freed.
@@ -323,6 +330,11 @@ export class Search implements KeyspaceObserver {
     if (backlog.isFull) this.parts.setBacklogged(true);
     this.orders.set(key, ++this.lastOrder);
     this.schedule();
+  }
+
+  private scanAfterLoad(index: SearchIndex): void {
+    if (index.scan?.cursor !== 0) this.rescan(index);
+    if (index.definition.temporaryMs > 0) index.usedMs = this.parts.clock.monotonicNow();
   }
 
   /** Takes back the preceding `keyChanged` if that was only for the key's TTL. */
@@ -516,6 +528,11 @@ export class Search implements KeyspaceObserver {
     this.drop(index);
     this.parts.expired(index.definition.name);
   }
+}
+
+/** Whether a scan of all keys would give the index exactly its documents. */
+function isUnbuilt({ docs, skippedOrder }: SearchIndex): boolean {
+  return docs.size === 0 && skippedOrder === undefined;
 }
 
 /**
