@@ -14,6 +14,7 @@
  */
 
 import { copyBytes } from '../datastructs/memory/move-bytes.js';
+import type { RdbKernels } from '../datastructs/simd/rdb.js';
 import { rdbKernels } from './kernels.js';
 
 /** The reflected polynomial. */
@@ -46,9 +47,9 @@ export class Crc64 {
     return (this.low | this.high) === 0;
   }
 
-  /** Adds buf[off .. off + len) to the checksum. */
-  update(buf: Uint8Array, off: number, len: number): void {
-    const kernels = len < MIN_KERNEL_BYTES ? undefined : rdbKernels.for(len);
+  /** Adds buf[off .. off + len) to the checksum. @param kernels those whose `input` is `buf` */
+  update(buf: Uint8Array, off: number, len: number, kernels?: RdbKernels): void {
+    kernels ??= len < MIN_KERNEL_BYTES ? undefined : rdbKernels.for(len);
     const end = off + len;
     let at = off + (kernels?.updateCrc(this, TABLE, buf, off, len) ?? 0);
     // Work in blocks: V8 optimizes a frequently called function better than one loop over

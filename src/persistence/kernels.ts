@@ -3,9 +3,15 @@
  * that, so a small RDB file or an occasional DUMP does without them.
  */
 import { LazyKernels } from '../datastructs/simd/lazy-kernels.js';
-import { startRdbKernels } from '../datastructs/simd/rdb.js';
+import { type RdbKernels, startRdbKernels } from '../datastructs/simd/rdb.js';
 import { onDemand } from '../platform/on-demand.js';
 
-const SCALAR_BYTES = 2 << 20;
+export const SCALAR_BYTES = 2 << 20;
 
-export const rdbKernels = new LazyKernels(() => onDemand(startRdbKernels)(), SCALAR_BYTES);
+/** Starts a new instance. */
+export function newRdbKernels(): RdbKernels | undefined {
+  return onDemand(startRdbKernels)();
+}
+
+/** The instance that the process shares. */
+export const rdbKernels = new LazyKernels(newRdbKernels, SCALAR_BYTES);

@@ -2,10 +2,13 @@
  * Runs the kernels of ./assembly/rdb.ts: CRC-64 and LZF. Their input is copied to their memory, and their output
  * from it. Only the pages that the longest string has touched take RAM.
  *
+ * The reader of a large file avoids those copies: it has an instance of its own, and uses `input` as its buffer.
+ *
  *     memory   [ CRC table | checksum | hash table | input | spare | output | spare ]
  */
 import { embeddedFile } from '../../platform/embedded.js';
 import { copyBytes } from '../memory/move-bytes.js';
+import { type Viewed, withView } from '../memory/views.js';
 import { type Instance, Program } from './program.js';
 
 interface Kernels {
@@ -31,20 +34,25 @@ const SUM_AT = 16 * 256 * 8;
 const TABLE_AT = SUM_AT + 64;
 const INPUT_AT = TABLE_AT + (4 << 15);
 const OUTPUT_AT = INPUT_AT + MAX_LZF_BYTES + SPARE_BYTES;
+/** The size of a buffer from `newOutput`. */
+const OWN_OUTPUT_BYTES = 128 * 1024;
 /** The hash table is cleared and positions restart before they exceed this. */
 const MAX_POSITION = 2 ** 30 - 1;
 
 export class RdbKernels {
+  readonly input: Viewed;
   private readonly kernels: Kernels;
   private readonly bytes: Uint8Array;
   private readonly words: Int32Array;
   private hasCrcTable = false;
   private position = 1;
+  private freeOutputAt = OUTPUT_AT;
 
   constructor({ kernels, buffer }: Instance<Kernels>) {
     this.kernels = kernels;
     this.bytes = new Uint8Array(buffer);
     this.words = new Int32Array(buffer);
+    this.input = withView(new Uint8Array(buffer, INPUT_AT, MAX_LZF_BYTES));
   }
 
   /**
@@ -68,10 +76,13 @@ export class RdbKernels {
     const whole = len - (len % CRC_STEP_BYTES);
     words[SUM_AT / 4] = crc.low;
     words[SUM_AT / 4 + 1] = crc.high;
-    for (let at = 0; at < whole; at += CRC_PIECE_BYTES) {
-      const size = Math.min(CRC_PIECE_BYTES, whole - at);
-      copyBytes(buf, off + at, size, this.bytes, INPUT_AT);
-      kernels.crc64(SUM_AT, INPUT_AT, size);
+    if (buf === this.input) kernels.crc64(SUM_AT, INPUT_AT + off, whole);
+    else {
+      for (let at = 0; at < whole; at += CRC_PIECE_BYTES) {
+        const size = Math.min(CRC_PIECE_BYTES, whole - at);
+        copyBytes(buf, off + at, size, this.bytes, INPUT_AT);
+        kernels.crc64(SUM_AT, INPUT_AT, size);
+      }
     }
     crc.low = words[SUM_AT / 4]!;
     crc.high = words[SUM_AT / 4 + 1]!;
@@ -118,10 +129,25 @@ export class RdbKernels {
     copyBytes(this.bytes, OUTPUT_AT, size, dst, at);
     return true;
   }
+
+  /** A buffer for `decompressInPlace`, or undefined if all are taken. */
+  newOutput(): Viewed | undefined {
+    const at = this.freeOutputAt;
+    if (at + OWN_OUTPUT_BYTES > OUTPUT_AT + MAX_LZF_BYTES) return undefined;
+    this.freeOutputAt += OWN_OUTPUT_BYTES + SPARE_BYTES;
+    return withView(new Uint8Array(this.bytes.buffer, at, OWN_OUTPUT_BYTES));
+  }
+
+  /** Like `decompress`, from `input` to the start of a buffer from `newOutput` that has room. */
+  decompressInPlace(off: number, len: number, output: Viewed, size: number): boolean {
+    return this.kernels.decompress(INPUT_AT + off, len, output.byteOffset, size) !== 0;
+  }
 }
 
+let program: Program<Kernels> | undefined;
+
 export function startRdbKernels(): RdbKernels | undefined {
-  const program = new Program<Kernels>(() => embeddedFile('build/kernels/rdb.txt'));
+  program ??= new Program(() => embeddedFile('build/kernels/rdb.txt'));
   const instance = program.start(OUTPUT_AT + MAX_LZF_BYTES + SPARE_BYTES);
   return instance && new RdbKernels(instance);
 }

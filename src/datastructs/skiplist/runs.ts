@@ -223,7 +223,14 @@ export class Runs {
     const from = words[base + FROM]!;
     const to = words[base + TO]!;
     let slot = position - run;
-    if (to === PAGE_UNITS || (from > FIRST_SLOT && slot - from < to - slot)) {
+    if (run === FIRST_RUN && slot === FIRST_SLOT && slot < to) {
+      // More members are likely to follow at the front, so give them all the free slots.
+      const free = PAGE_UNITS - to;
+      this.shift(run, from, to, free);
+      slot += free - 1;
+      words[base + FROM] = slot;
+      words[base + TO] = PAGE_UNITS;
+    } else if (to === PAGE_UNITS || (from > FIRST_SLOT && slot - from < to - slot)) {
       if (slot > from) this.shift(run, from, slot, -1);
       words[base + FROM] = from - 1;
       slot--;

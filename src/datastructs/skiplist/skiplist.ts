@@ -159,7 +159,12 @@ export class SkipList {
     let run = runs.last;
     let position = runs.end(run);
     // Members often arrive in order, by time or from another set, and then need no search.
-    if (this.size > 0 && !this.isBelow(position - 1, score, buf, keyOff, keyLen)) {
+    const isInside = this.size > 0 && !this.isBelow(position - 1, score, buf, keyOff, keyLen);
+    // An RDB file has them in descending order.
+    if (isInside && pageOf(this.first) === FIRST_RUN && score < this.score(this.first)) {
+      run = FIRST_RUN;
+      position = runs.begin(run);
+    } else if (isInside) {
       run = this.knownRun(score) || towers.toScore(score, Tie.ByMember, buf, keyOff, keyLen);
       position = runs.passScores(run, score, false);
       if (position < runs.end(run) && this.score(position) === score) {

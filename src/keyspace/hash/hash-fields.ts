@@ -323,6 +323,24 @@ export class HashFields {
     return isNew;
   }
 
+  /** Like `set` without its search, for a hash from `begin` that does not have the field. */
+  append(
+    field: Uint8Array,
+    fieldOff: number,
+    fieldLen: number,
+    value: Uint8Array,
+    off: number,
+    len: number,
+  ): void {
+    if (this.table === undefined) this.makeFit(fieldLen + len, Math.max(fieldLen, len));
+    if (this.table !== undefined) {
+      this.update(field, fieldOff, fieldLen, value, off, len);
+      return;
+    }
+    this.pack.appendPair(field, fieldOff, fieldLen, value, off, len);
+    if (this.count > this.maxFields()) this.outgrow(0);
+  }
+
   /** Removes the current field. */
   remove(): void {
     const { table } = this;

@@ -7,6 +7,7 @@
  */
 import { prefetch } from '../../datastructs/dict-prefetch.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
+import { withView } from '../../datastructs/memory/views.js';
 import type { Database } from '../../keyspace/database.js';
 import { stringKind } from '../../keyspace/database.js';
 import { isString } from '../../keyspace/kinds.js';
@@ -21,7 +22,7 @@ export const FRESH_CLOCK = -1;
 export class EntryBatch {
   /** Number of keys in the batch. */
   count = 0;
-  private readonly bytes = new Uint8Array(BYTES_MAX);
+  private readonly bytes = withView(new Uint8Array(BYTES_MAX));
   private used = 0;
   private readonly hashes = new Int32Array(ENTRIES_MAX);
   private readonly kinds = new Uint8Array(ENTRIES_MAX);

@@ -12,10 +12,16 @@
  *
  * If the source's size is known, a length that reaches past its end is rejected. Otherwise memory
  * grows only with the bytes that really arrive.
+ *
+ * A large source is buffered in the memory of its own kernels, which checksum and decompress it in place.
  */
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { readUint32 } from '../../datastructs/memory/uint32.js';
+import { type Viewed, withView } from '../../datastructs/memory/views.js';
+import type { RdbKernels } from '../../datastructs/simd/rdb.js';
 import { writeInteger } from '../../text/int64.js';
 import { CRC64_BYTES, Crc64 } from '../crc64.js';
+import { newRdbKernels, SCALAR_BYTES } from '../kernels.js';
 import { LZF_MAX_RATIO, lzfDecompress } from '../lzf.js';
 import { RdbFault, SHORT } from './fault.js';
 import { ENCODED, LENGTH_32BIT, LENGTH_64BIT, RdbString } from './format.js';
@@ -24,6 +30,7 @@ import { ENCODED, LENGTH_32BIT, LENGTH_64BIT, RdbString } from './format.js';
 const STRING_MAX = 0x7fffffff;
 const WORD = 0x100000000;
 const DIGITS = 20;
+const MIN_OWN_BYTES = 64;
 /** Larger buffers are not kept for reuse. */
 const KEPT_BYTES = 256 * 1024;
 
@@ -37,6 +44,8 @@ export class StringSlot {
   off = 0;
   len = 0;
   private own = EMPTY;
+  /** Its buffer in the memory of the input's kernels. A slot serves one input that has any. */
+  output: Viewed | undefined = undefined;
 
   set(buf: Uint8Array, off: number, len: number): void {
     this.buf = buf;
@@ -46,11 +55,16 @@ export class StringSlot {
 
   /** Points the slot at `len` bytes of its own buffer. */
   allocate(len: number): Uint8Array {
-    if (this.own.length < len || this.own.length > KEPT_BYTES) {
-      this.own = Buffer.allocUnsafeSlow(Math.max(len, DIGITS));
-    }
+    if (this.own.length < len || this.own.length > KEPT_BYTES)
+      this.own = withView(Buffer.allocUnsafeSlow(Math.max(len, MIN_OWN_BYTES)));
     this.set(this.own, 0, len);
     return this.own;
+  }
+
+  /** Makes the string valid until the slot is reused. */
+  hold(): void {
+    const { buf, off, len } = this;
+    if (buf !== this.own) copyBytes(buf, off, len, this.allocate(len), 0);
   }
 
   /** The bytes, without a copy. */
@@ -85,8 +99,10 @@ export class RdbInput {
   private start = 0;
   /** Offset of buf[0] in the source. */
   private base = 0;
-  /** Unconsumed bytes of earlier chunks. */
+  /** Holds the unconsumed bytes of earlier chunks, unless the kernels' `input` does. */
   private kept = EMPTY;
+  /** Undefined until the source has turned out to be large; null if there are none. */
+  private kernels: RdbKernels | undefined | null = undefined;
   private readonly crc = new Crc64();
   /** The buffer offset up to which the checksum has been computed. */
   private summed = 0;
@@ -125,22 +141,25 @@ export class RdbInput {
 
   /** Adds a chunk, which must not be modified until `keep` is called. */
   feed(chunk: Uint8Array): void {
+    if (this.kernels === undefined && (this.total ?? this.base) > SCALAR_BYTES)
+      this.kernels = newRdbKernels() ?? null;
     const left = this.end - this.start;
     if (left === 0) {
+      const input = this.kernels?.input;
       this.base += this.end;
-      this.buf = chunk;
+      this.buf = input !== undefined && chunk.length <= input.length ? input : chunk;
+      if (this.buf !== chunk) this.buf.set(chunk);
       this.start = 0;
       this.end = chunk.length;
     } else {
-      // `keep` has moved the leftover bytes to the front of `kept`.
+      // `keep` has moved the leftover bytes to the front of `buf`.
       const needed = left + chunk.length;
-      if (needed > this.kept.length) {
-        const bigger = Buffer.allocUnsafeSlow(Math.max(needed, this.kept.length * 2));
-        bigger.set(this.kept.subarray(0, left));
-        this.kept = bigger;
+      if (needed > this.buf.length) {
+        const larger = this.keptFor(needed, 2 * this.kept.length);
+        larger.set(this.buf.subarray(0, left));
+        this.buf = larger;
       }
-      this.kept.set(chunk, left);
-      this.buf = this.kept;
+      this.buf.set(chunk, left);
       this.end = needed;
     }
     this.at = this.start;
@@ -153,27 +172,24 @@ export class RdbInput {
   keep(): void {
     this.rewind();
     this.sumUp();
-    const left = this.end - this.start;
-    if (left > 0 && (this.buf !== this.kept || this.start > 0)) {
-      if (left > this.kept.length) this.kept = Buffer.allocUnsafeSlow(left);
-      if (this.buf === this.kept) this.kept.copyWithin(0, this.start, this.end);
-      else this.kept.set(this.buf.subarray(this.start, this.end));
-      this.buf = this.kept;
-      this.base += this.start;
-      this.start = 0;
-      this.at = 0;
-      this.summed = 0;
-      this.end = left;
-    }
-    if (left === 0) {
-      this.base += this.end;
-      this.buf = EMPTY;
-      if (this.kept.length > KEPT_BYTES) this.kept = EMPTY;
-      this.start = 0;
-      this.at = 0;
-      this.end = 0;
-      this.summed = 0;
-    }
+    const { buf, end, start } = this;
+    const left = end - start;
+    if (left === 0) this.buf = EMPTY;
+    else this.buf = this.kernels && left <= KEPT_BYTES ? this.kernels.input : this.keptFor(left);
+    if (this.buf !== buf) this.buf.set(buf.subarray(start, end));
+    else if (start > 0) buf.copyWithin(0, start, end);
+    if (this.buf !== this.kept && this.kept.length > KEPT_BYTES) this.kept = EMPTY;
+    this.base += start;
+    this.start = 0;
+    this.at = 0;
+    this.summed = 0;
+    this.end = left;
+  }
+
+  /** @param least the minimum size if `kept` must grow */
+  private keptFor(bytes: number, least = 0): Uint8Array {
+    if (bytes > this.kept.length) this.kept = Buffer.allocUnsafeSlow(Math.max(bytes, least));
+    return this.kept;
   }
 
   /**
@@ -351,7 +367,7 @@ export class RdbInput {
   }
 
   private sumUp(): void {
-    if (this.sums) this.crc.update(this.buf, this.summed, this.start - this.summed);
+    if (this.sums) this.crc.update(this.buf, this.summed, this.start - this.summed, this.inPlace);
     this.summed = this.start;
   }
 
@@ -394,12 +410,25 @@ export class RdbInput {
     if (compressed > STRING_MAX) throw this.tooLong(compressed);
     const at = this.take(compressed);
     const mayBe = len <= STRING_MAX && len <= compressed * LZF_MAX_RATIO;
-    if (!mayBe || !lzfDecompress(this.buf, at, compressed, slot.allocate(len), 0, len)) {
+    if (!mayBe || !this.decompress(at, compressed, slot, len))
       throw this.fault('Invalid LZF compressed string');
-    }
+  }
+
+  private decompress(at: number, compressed: number, slot: StringSlot, len: number): boolean {
+    const kernels = this.inPlace;
+    const output = kernels && (slot.output ??= kernels.newOutput());
+    if (output === undefined || len > output.length)
+      return lzfDecompress(this.buf, at, compressed, slot.allocate(len), 0, len);
+    slot.set(output, 0, len);
+    return kernels!.decompressInPlace(at, compressed, output, len);
+  }
+
+  /** The kernels, if `buf` is their input. */
+  private get inPlace(): RdbKernels | undefined {
+    return this.kernels?.input === this.buf ? this.kernels : undefined;
   }
 }
 
-const EMPTY: Uint8Array = new Uint8Array(0);
+const EMPTY: Uint8Array = withView(new Uint8Array(0));
 const DOUBLE = new Float64Array(1);
 const DOUBLE_BYTES = new Uint8Array(DOUBLE.buffer);

@@ -50,6 +50,8 @@ export class LoadContext {
   readonly first = new StringSlot();
   readonly second = new StringSlot();
   readonly hash = new HashFields();
+  /** A Bloom filter of 256 bits over the field names in `hash`, which saves most searches for a duplicate. */
+  readonly seenFields = new Int32Array(8);
   readonly streamNode = new StreamNodeCheck();
   /** The listpack of a list while it fits in one node. */
   private nodeBytes = new HeapBytes();

@@ -7,7 +7,7 @@ import type { HashTable } from '../../keyspace/hash/hash-table.js';
 import { emptyTable } from '../../keyspace/hash/member-table.js';
 import { finishTimed } from '../../keyspace/hash/timed-value.js';
 import { NO_EXPIRY, RdbType } from './format.js';
-import type { RdbInput } from './input.js';
+import type { RdbInput, StringSlot } from './input.js';
 import { type LoadContext, PREALLOCATE_MAX } from './load-context.js';
 import type { ValueLoader } from './value-loader.js';
 
@@ -21,19 +21,32 @@ export class HashLoader implements ValueLoader {
   constructor(protected readonly context: LoadContext) {}
 
   read(input: RdbInput): void {
-    const { db, first, hash, second } = this.context;
+    const { db, first, hash, second, seenFields } = this.context;
     if (this.left < 0) {
       const count = this.readCount(input);
       hash.begin(db).expect(Math.min(count, PREALLOCATE_MAX));
+      for (let i = 0; i < seenFields.length; i++) seenFields[i] = 0;
       this.left = count;
     }
     for (; this.left > 0; this.left--) {
       input.mark();
       this.readPair(input);
-      if (!hash.set(first.buf, first.off, first.len, second.buf, second.off, second.len)) {
+      if (hash.table === undefined && this.isCertainlyNew(first))
+        hash.append(first.buf, first.off, first.len, second.buf, second.off, second.len);
+      else if (!hash.set(first.buf, first.off, first.len, second.buf, second.off, second.len))
         throw input.fault('Duplicate hash fields detected');
-      }
     }
+  }
+
+  /** Enters a field into the filter. @returns false if an earlier field may be the same */
+  private isCertainlyNew({ buf, off, len }: StringSlot): boolean {
+    const sample =
+      len === 0 ? 0 : buf[off]! | (buf[off + (len >> 1)]! << 8) | (buf[off + len - 1]! << 16);
+    const bit = Math.imul(sample ^ (len << 24), 0x9e3779b1) >>> 24;
+    const { seenFields } = this.context;
+    const word = seenFields[bit >> 5]!;
+    seenFields[bit >> 5] = word | (1 << bit);
+    return (word & (1 << bit)) === 0;
   }
 
   finish(value: DetachedValue): void {

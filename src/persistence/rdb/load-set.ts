@@ -11,6 +11,7 @@ import type { ValueLoader } from './value-loader.js';
 export class SetLoader implements ValueLoader {
   /** Members left to read; -1 until the count has been read. */
   private left = -1;
+  private expected = 0;
   private readonly set: FreeSet;
 
   constructor(private readonly context: LoadContext) {
@@ -23,7 +24,8 @@ export class SetLoader implements ValueLoader {
     if (this.left < 0) {
       this.left = input.elements(1);
       // The cap on preallocation must not hide that the count exceeds an intset.
-      set.expect(Math.min(this.left, Math.max(PREALLOCATE_MAX, maxIntset(db) + 1)));
+      this.expected = Math.min(this.left, Math.max(PREALLOCATE_MAX, maxIntset(db) + 1));
+      set.expect(this.expected);
     }
     for (; this.left > 0; this.left--) {
       input.mark();
@@ -31,6 +33,8 @@ export class SetLoader implements ValueLoader {
       if (!set.add(first.buf, first.off, first.len)) {
         throw input.fault('Duplicate set members detected');
       }
+      // A count that suited an intset may be too large for a listpack.
+      if (set.kind === Kind.SetListpack) set.expect(this.expected);
     }
   }
 

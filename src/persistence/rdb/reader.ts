@@ -290,11 +290,9 @@ export class RdbReader extends RdbWalker {
 
   private storeAlone(): void {
     const { db, input, key, options, value } = this;
-    const copy = Buffer.from(key.view());
     this.flush();
-    key.set(copy, 0, copy.length);
-    const hash = db.hasher.hash(copy, 0, copy.length);
-    const existing = db.dict.find(copy, 0, copy.length, hash);
+    const hash = db.hasher.hash(key.buf, key.off, key.len);
+    const existing = db.dict.find(key.buf, key.off, key.len, hash);
     if (existing !== 0) {
       if (!(options.replaces ?? false)) {
         value.drop(db);
@@ -302,7 +300,7 @@ export class RdbReader extends RdbWalker {
       }
       db.remove(existing);
     }
-    const e = value.addTo(db, copy, 0, copy.length, hash);
+    const e = value.addTo(db, key.buf, key.off, key.len, hash);
     if (this.hasExpiry) db.setExpiry(e, this.exactExpiry ?? this.expiry);
     db.setBlessed(e, this.isBlessed);
     const clock = this.clock();

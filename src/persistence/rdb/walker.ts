@@ -102,8 +102,8 @@ export abstract class RdbWalker extends ItemReader {
       this.endKey();
       return;
     }
-    // Copy the key, since the value may span several chunks.
-    key.set(Buffer.from(key.view()), 0, key.len);
+    // The value may span several chunks.
+    key.hold();
     this.loader = loaderOf(type, input, context);
     this.stage = Stage.Value;
   }
