@@ -37,6 +37,7 @@ test.each([
   ['two importing nodes', [...stray(1), ...stray(2), `0 ${SLOT} MIGRATING #1`]],
   ['keys in a closed slot', [...stray(2), `2 ${SLOT} STABLE`, `0 ${SLOT} MIGRATING #1`]],
   ['uncovered slots', [...stray(1), '0 CLUSTER DELSLOTS 7 5061']],
+  ['many uncovered slots', [...stray(1), '0 CLUSTER DELSLOTSRANGE 5020 5100']],
 ])('repairs %s', async (_, steps) => {
   const { cli, fix } = await broken(steps);
   const { out, status } = await fix('--cluster-yes');

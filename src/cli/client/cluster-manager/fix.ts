@@ -19,6 +19,8 @@ import type { Topology } from './topology.js';
 
 type Owners = Map<number, ManagedNode>;
 
+/** A node saves all its open slots with each change, so few are opened together. */
+const OPEN_AT_ONCE = 16;
 const POLL_MS = 100;
 const MAX_POLLS = 300;
 /** The wording for uncovered slots, by the number of masters that have keys in them. */
@@ -109,33 +111,47 @@ async function planCoverage({ manager, masters }: Topology): Promise<Owners> {
 async function assign({ masters }: Topology, owners: Owners): Promise<SlotMove[]> {
   const strays: SlotMove[] = [];
   for (const source of masters) {
-    const claimed = new Set(source.slots);
     const moves = [...owners]
       .map(([slot, target]) => ({ slot, source, target }))
       .filter(({ target }) => target !== source);
-    // An importing node ignores gossip about the slot, and lets its keys be counted and migrated.
-    await Promise.all(
-      moves.flatMap(({ slot, target }) => [
-        claimed.has(slot) && source.command('CLUSTER', 'DELSLOTS', slot),
-        setSlot(source, slot, 'STABLE'),
-        setSlot(source, slot, 'NODE', target.id),
-        setSlot(source, slot, 'IMPORTING', target.id),
-      ]),
-    );
-    const counts = await source.keyCounts(moves.map(({ slot }) => slot));
-    await Promise.all(
-      moves.map(({ slot }, i) => counts[i] === 0 && setSlot(source, slot, 'STABLE')),
-    );
-    strays.push(...moves.filter((_, i) => counts[i]! > 0));
+    const claimed = new Set(source.slots);
+    for (let at = 0; at < moves.length; at += OPEN_AT_ONCE)
+      strays.push(...(await release(source, claimed, moves.slice(at, at + OPEN_AT_ONCE))));
   }
-  for (const node of new Set(owners.values())) {
-    const own = [...owners.keys()].filter((slot) => owners.get(slot) === node);
-    await Promise.all(
-      own.flatMap((slot) => [setSlot(node, slot, 'STABLE'), setSlot(node, slot, 'NODE', node.id)]),
+  for (const node of new Set(owners.values()))
+    await claim(
+      node,
+      [...owners.keys()].filter((slot) => owners.get(slot) === node),
     );
-    if (own.some((slot) => !node.slots.includes(slot))) await node.command('CLUSTER', 'BUMPEPOCH');
-  }
   return strays;
+}
+
+/** @returns the moves whose slot has keys on `source`, and stays open there */
+async function release(
+  source: ManagedNode,
+  claimed: ReadonlySet<number>,
+  moves: readonly SlotMove[],
+): Promise<SlotMove[]> {
+  // An importing node ignores gossip about the slot, and lets its keys be counted and migrated.
+  await Promise.all(
+    moves.flatMap(({ slot, target }) => [
+      claimed.has(slot) && source.command('CLUSTER', 'DELSLOTS', slot),
+      setSlot(source, slot, 'STABLE'),
+      setSlot(source, slot, 'NODE', target.id),
+      setSlot(source, slot, 'IMPORTING', target.id),
+    ]),
+  );
+  const counts = await source.keyCounts(moves.map(({ slot }) => slot));
+  await Promise.all(moves.map(({ slot }, i) => counts[i] === 0 && setSlot(source, slot, 'STABLE')));
+  return moves.filter((_, i) => counts[i]! > 0);
+}
+
+async function claim(node: ManagedNode, slots: readonly number[]): Promise<void> {
+  await Promise.all(
+    slots.flatMap((slot) => [setSlot(node, slot, 'STABLE'), setSlot(node, slot, 'NODE', node.id)]),
+  );
+  const own = new Set(node.slots);
+  if (slots.some((slot) => !own.has(slot))) await node.command('CLUSTER', 'BUMPEPOCH');
 }
 
 async function collect(topology: Topology, strays: readonly SlotMove[]): Promise<void> {
