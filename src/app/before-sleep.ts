@@ -8,6 +8,7 @@
  *     0  cluster: save nodes.conf, redirect blocked clients   they must not be served from slots that have moved
  *        replica: apply the input that a lost link has left   before a waiting client starts another script
  *     1  serve blocked clients whose keys are ready           their writes belong to this turn
+ *        answer WAIT, and resume unblocked clients            a pipeline's next replies share one write
  *     2  run the fast expire cycle
  *     3  send broadcast invalidations (client tracking)       before replies that reveal the change
  *     4  propagate expirations and evictions                  all of the turn's changes are then known
@@ -15,7 +16,7 @@
  *     5  write the AOF                                        a reply must imply that the write is in the AOF
  *        group: acknowledge to the master                     with `appendfsync always`, what is on disk
  *     6  send the replication stream                          replicas never get what a crash here would lose
- *     7  answer WAIT and WAITAOF                              their replies leave with the others
+ *     7  answer WAITAOF                                       step 5 may have synced its writes
  *     8  send replies, then pub/sub messages
  *     9  evict clients (maxmemory-clients)                    after their buffers have drained as far as possible
  *    10  pack the values that long reads have opened
@@ -55,6 +56,7 @@ export function beforeSleep(parts: BeforeSleepParts): () => void {
     cluster?.beforeSleep();
     replication.applier.catchUp();
     if (blocking.hasReady) blocking.serve();
+    if (replication.waits.count > 0) replication.waits.answer();
     clients.runReady();
     expireCycle.fast();
     // A suspended script may still change its keys again.

@@ -112,7 +112,7 @@ export class AckWaits implements AckWaitsApi {
    * impossible.
    */
   answer(): void {
-    for (const [client, { wanted }] of [...this.waiting]) {
+    for (const [client, { wanted }] of this.waiting) {
       const error = wanted.error?.();
       if (error !== undefined) client.unblock((reply) => reply.error(error));
       else if (wanted.isDone()) client.unblock((reply) => wanted.report(reply));

@@ -247,6 +247,15 @@ describe('a client blocked in WAIT or WAITAOF', () => {
     expect(client.taken()).toBe('*2 :0 :1');
   });
 
+  test("gets its answer and its pipeline's next reply in one write", async () => {
+    const replica = await attach();
+    const writes = () => Number(rig.info('stats', 'total_writes_processed'));
+    expect(await rig.ask(client, 'SET a 1', 'WAIT 1 0', 'GET a')).toBe('+OK');
+    const before = writes();
+    await rig.ask(replica, `REPLCONF ACK ${rig.server.replication.history.offset}`);
+    expect([client.taken(), writes() - before]).toEqual([':1 $1 1', 1]);
+  });
+
   test('gets the number of acknowledging replicas when it times out', async () => {
     const replica = await attach();
     await rig.ask(client, 'SET a 1');
