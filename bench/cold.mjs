@@ -4,7 +4,7 @@
  */
 import { once } from 'node:events';
 import { Redis } from 'ioredis';
-import { loadBullMq } from './jobs.mjs';
+import { loadBullMq } from './lib/job-mix.mjs';
 import { cpuTimeNs } from './lib/process-stats.mjs';
 import { machine, machineLine, median, table } from './lib/report.mjs';
 import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';

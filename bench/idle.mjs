@@ -3,7 +3,7 @@
  * servers.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { residentBytes } from './lib/process-stats.mjs';
+import { privateBytes, residentBytes } from './lib/process-stats.mjs';
 import { machine, machineLine, table } from './lib/report.mjs';
 import {
   bareCommand,
@@ -41,6 +41,8 @@ export async function benchIdle() {
     await sleep(2 * SETTLE_MS);
     rows.push({ what, bytes: residentBytes(server.pid) });
     if (what === 'respd') {
+      const own = privateBytes(server.pid);
+      if (own !== undefined) rows.push({ what: 'of which private', bytes: own });
       await bringIntoUse(server);
       const bytes = residentBytes(server.pid);
       rows.push(

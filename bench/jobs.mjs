@@ -3,9 +3,10 @@
  * request of some commands that job queues depend on.
  */
 import { GOALS } from './lib/goals.mjs';
+import { loadBullMq } from './lib/job-mix.mjs';
 import { paired, ratioCells } from './lib/paired.mjs';
 import { cpuTimeNs } from './lib/process-stats.mjs';
-import { machine, machineLine, misses, table, thousands } from './lib/report.mjs';
+import { machine, machineLine, misses, table } from './lib/report.mjs';
 import { fill } from './lib/run.mjs';
 import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
 import { drive, Template } from './lib/wire.mjs';
@@ -87,7 +88,8 @@ export async function benchJobs({ rounds, requests = JOBS }) {
       )),
     });
   };
-  const coldRatio = chosen.test(JOB_ROW) ? await warmUpJobs(respd, redis, requests) : undefined;
+  for (let jobs = 0; chosen.test(JOB_ROW) && jobs < WARM_JOBS; jobs += requests)
+    for (const server of [respd, redis]) await runJobs(server, requests);
   await measure(JOB_ROW, GOALS.jobRatio, (server) => runJobs(server, requests), {
     seconds: 4 * rounds,
   });
@@ -105,25 +107,10 @@ export async function benchJobs({ rounds, requests = JOBS }) {
     ...ratioCells(own, own.goal),
   ]);
   console.log(table(['CPU time', 'respd us', 'Redis us', 'ratio', '95% interval'], cells));
-  if (coldRatio !== undefined)
-    console.log(`\nRatio for the first ${thousands(WARM_JOBS)} jobs: ${coldRatio.toFixed(2)}`);
   const broken = rows
     .filter(({ ratio, goal }) => misses(ratio, goal))
     .map(({ row, ratio }) => `${row} costs ${ratio.toFixed(2)} times Redis's CPU time`);
-  return { name: 'jobs', rows, coldRatio, broken };
-}
-
-/**
- * @param {BenchServer} respd @param {BenchServer} redis @param {number} perRound
- * @returns {Promise<number>} the ratio of their CPU time
- */
-async function warmUpJobs(respd, redis, perRound) {
-  let [ours, theirs] = [0, 0];
-  for (let jobs = 0; jobs < WARM_JOBS; jobs += perRound) {
-    ours += await runJobs(respd, perRound);
-    theirs += await runJobs(redis, perRound);
-  }
-  return ours / theirs;
+  return { name: 'jobs', rows, broken };
 }
 
 /**
@@ -138,12 +125,6 @@ async function runCommand(server, { args, prepare, replies = 1 }) {
   const before = cpuTimeNs(server.pid);
   await drive({ port: server.port, connections: 1, depth: DEPTH, total: REQUESTS, template });
   return (cpuTimeNs(server.pid) - before) / 1000 / REQUESTS;
-}
-
-export function loadBullMq() {
-  // The native addon of msgpackr, BullMQ's serializer, is not installed.
-  process.env.MSGPACKR_NATIVE_ACCELERATION_DISABLED = 'true';
-  return import('bullmq');
 }
 
 /**

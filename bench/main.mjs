@@ -17,6 +17,7 @@ import { benchClusterSearch } from './cluster-search.mjs';
 import { benchCold } from './cold.mjs';
 import { benchCompression } from './compression.mjs';
 import { benchFailover } from './failover.mjs';
+import { benchFirstJobs } from './first-jobs.mjs';
 import { benchFirstWrite } from './first-write.mjs';
 import { benchFullCache } from './full-cache.mjs';
 import { benchFulltext } from './fulltext.mjs';
@@ -36,6 +37,7 @@ import { rivalPrograms } from './lib/rivals.mjs';
 import { cleanUpAtEnd, compareWith } from './lib/servers.mjs';
 import { benchLibrary } from './library.mjs';
 import { benchLoad } from './load.mjs';
+import { benchLoadShapes } from './load-shapes.mjs';
 import { benchManyKeys } from './many-keys.mjs';
 import { benchMembers, benchMemory } from './memory.mjs';
 import { benchPauses } from './pauses.mjs';
@@ -69,7 +71,7 @@ import { benchWeb } from './web.mjs';
  * @property {number} patience the most seconds for the paired rounds of one ratio
  * @property {number | undefined} requests instead of `seconds`
  * @property {number | undefined} keys
- * @property {number} scale multiplies `maxmemory` and the data of full-cache and traces
+ * @property {number} scale multiplies `maxmemory` and the data of full-cache, traces and load-shapes
  * @property {number} minutes the duration of soak
  * @property {number} maxmemoryMb
  * @property {number} seed for shapes and group
@@ -89,6 +91,7 @@ import { benchWeb } from './web.mjs';
 const MODES = {
   spec: benchSpec,
   jobs: benchJobs,
+  'first-jobs': benchFirstJobs,
   cold: benchCold,
   json: benchJson,
   accesses: benchAccesses,
@@ -119,6 +122,7 @@ const MODES = {
   threads: benchThreads,
   persist: ({ keys = 2_000_000 }) => benchPersist({ keys }),
   load: ({ keys = 1_600_000, patience }) => benchLoad({ elements: keys, patience }),
+  'load-shapes': benchLoadShapes,
   replay: ({ keys = 325_000, patience }) => benchReplay({ commands: keys, patience }),
   append: ({ keys = 1_000_000 }) => benchAppend({ writes: keys }),
   sync: ({ keys = 2_000_000 }) => benchSync({ keys }),
@@ -172,7 +176,7 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
                        the larger count of growth [10000]
   --maxmemory 512      in MB, for full-cache, shapes and soak
   --seed 1             chooses the shapes, and the order of the faults of group
-  --scale 1            multiplies maxmemory and the data written in full-cache and traces
+  --scale 1            multiplies maxmemory and the data written in full-cache, traces and load-shapes
   --minutes 20         the duration of soak
   --rate 5             MB that soak writes per second
   --checkout PATH      a checkout of redis-benchmarks-specification, for spec
@@ -185,7 +189,7 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
   --max-ratio          exit 1 when a goal of bench/lib/goals.mjs is missed
 
 REDIS_SERVER or REDIS_8_SERVER: the default for --against. REDIS_BENCHMARK: overrides the one in PATH.
-ROWS: a pattern that selects rows of spec, jobs, small-keys, many-keys, tails, large-values, growth, builds, full-cache, shapes, such as '^GET,' or usual.
+ROWS: a pattern that selects rows of spec, jobs, small-keys, many-keys, tails, large-values, growth, builds, full-cache, shapes, load-shapes, such as '^GET,' or usual.
 SERVERS: a pattern that selects servers of full-cache, such as respd.
 TRACES: a directory of files with lines of "key size", for traces.
 MEMTIER_BENCHMARK: overrides the one in PATH, for spec.

@@ -27,6 +27,8 @@ export const GOALS = {
   group: { ofPlain: 1.25, ofWait: 1 },
   /** CPU time to add, process and complete a BullMQ job. */
   jobRatio: 1,
+  /** The peak RSS of a server's first 30,000 jobs, and the CPU time of the last 10,000 of them. */
+  firstJobs: { memory: 2.5, warm: 1.2 },
   /** FT.SEARCH by tag and number, as a fraction of a scripted loop over the hashes. */
   searchOfLoop: 0.02,
   /** Full-text search relative to SQLite's FTS5, and the longest iteration while indexing. */
@@ -91,6 +93,8 @@ export const GOALS = {
    */
   traces: { equalRss: 0.75, bySizes: { equal: 0.93, varying: 0.85 }, worst: 1.03 },
   loadRatio: 1.2,
+  /** CPU time to load the files of `load-shapes`: the geometric mean, and the worst. */
+  loadShapes: { mean: 1.2, worst: 1.5 },
   replayRatio: 1.2,
   setWithReplicaRatio: 0.8,
   failoverRatio: 1.05,

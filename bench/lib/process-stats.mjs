@@ -93,6 +93,17 @@ export function residentBytes(pid) {
 }
 
 /**
+ * The resident memory that is not a mapped file, and so is not shared with other processes.
+ * @param {number} pid
+ * @returns {number | undefined} bytes; undefined outside Linux
+ */
+export function privateBytes(pid) {
+  if (process.platform !== 'linux') return undefined;
+  const line = /RssAnon:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
+  return Number(line?.[1]) * BYTES_PER_KIB;
+}
+
+/**
  * The peak resident memory of a process since its start or the previous call (Linux only).
  * @param {number} pid
  * @returns {number} bytes
