@@ -6,6 +6,7 @@ import { SearchIndex } from '../../../src/modules/search/indexing/search-index.j
 import { encodeRequest } from '../../../src/resp/encode-request.js';
 import { Opened } from '../../support/opened.js';
 import { seeded } from '../../support/seeded.js';
+import { manualStopwatch } from '../../support/work-time.js';
 
 const opened = new Opened();
 
@@ -36,6 +37,35 @@ test('a document is indexed once, however often the AOF writes it', async () => 
   const server = await start();
   expect(server.call('FT.SEARCH', 'i', '@n:[3 3]', 'LIMIT', 0, 0)).toEqual([3000]);
   expect(update).toHaveBeenCalledTimes(3000);
+});
+
+test('the build does not count against the time limit of a query in a script', async () => {
+  const writes = `EVAL "for i = 1, 9000 do redis.call('HSET', i, 'n', i) end" 0`;
+  const { start } = await restarted(['FT.CREATE i SCHEMA n NUMERIC', writes]);
+  const pass = manualStopwatch();
+  const { update } = SearchIndex.prototype;
+  const slow = vi.spyOn(SearchIndex.prototype, 'update').mockImplementation(function (...args) {
+    pass(10);
+    return update.apply(this, args);
+  });
+  onTestFinished(() => slow.mockRestore());
+  const server = await start();
+  const query = "return redis.call('FT.SEARCH', 'i', '@n:[7 7]', 'NOCONTENT')";
+  expect(server.call('EVAL', query, 0)).toEqual([1, '7']);
+});
+
+test('a TEMPORARY index that has not been built yet expires with its documents', async () => {
+  const { start } = await restarted([
+    'FT.CREATE large PREFIX 1 d SCHEMA n NUMERIC',
+    `EVAL "for i = 1, 20000 do redis.call('HSET', 'd' .. i, 'n', i) end" 0`,
+    'FT.CREATE brief PREFIX 1 t TEMPORARY 60 SCHEMA n NUMERIC',
+    'HSET t n 1',
+  ]);
+  const server = await start();
+  server.advance(61_000);
+  const indexesLater = () => [server.advance(61_000), server.call('FT._LIST')][1];
+  await expect.poll(indexesLater).toEqual(['large']);
+  expect(server.call('EXISTS', 't')).toBe(0);
 });
 
 test('DD in an AOF deletes the documents, and only those', async () => {

@@ -169,7 +169,7 @@ export class Search implements KeyspaceObserver {
 
   /** @param keys the only existing keys to index; by default, all */
   rescan(index: SearchIndex, keys?: string[]): void {
-    index.scan = { cursor: 0, seen: 0, keys };
+    index.scan = { cursor: 0, seen: 0, keys, isForAof: false };
     index.skippedOrder = keys && this.lastOrder;
     this.unfinished.add(index);
     this.schedule();
@@ -245,7 +245,9 @@ export class Search implements KeyspaceObserver {
     for (const index of keyspace.expiryHeld ? [] : this.indexes.values()) {
       const { name, temporaryMs } = index.definition;
       const isExpired = temporaryMs > 0 && now - index.usedMs > temporaryMs;
-      if (isExpired && !this.parts.expiresInCluster(name)) this.expire(index);
+      // Its documents expire with it, and only the scan finds them.
+      if (isExpired && index.scan === undefined && !this.parts.expiresInCluster(name))
+        this.expire(index);
     }
     // Queries change indexes too, when they hide expired fields.
     for (const index of this.indexes.values()) if (index.hasVectors) this.unfinished.add(index);
@@ -334,6 +336,7 @@ export class Search implements KeyspaceObserver {
 
   private scanAfterLoad(index: SearchIndex): void {
     if (index.scan?.cursor !== 0) this.rescan(index);
+    index.scan!.isForAof = true;
     if (index.definition.temporaryMs > 0) index.usedMs = this.parts.clock.monotonicNow();
   }
 

@@ -4,7 +4,7 @@
  * deletes the keys, so it needs write access as well.
  */
 
-import type { Work } from '../../../datastructs/work.js';
+import { atOnce, type Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import { CommandBit } from '../../../server/api/command-table.js';
@@ -60,6 +60,8 @@ export function* uncountedCurrentIndex(call: Call, missing?: Missing): Work<Sear
   const search = searchOf(call);
   for (;;) {
     const index = uncountedIndexAt(call, 1, missing);
+    // The rest of a load must not make a transaction or script fail at `busy-reply-threshold`.
+    if (!call.canBlock && index.scan?.isForAof) atOnce(search.catchUp(index));
     yield* search.catchUp(index);
     yield* index.hideExpiredFields(search.db, call.now);
     if (search.indexes.get(index.definition.name) === index) return index;

@@ -85,6 +85,15 @@ function recordsOf(field: Field, { size, terms }: FieldState): number {
   return size === 0 || field instanceof OrderedField ? size : terms.length;
 }
 
+interface Scan {
+  cursor: number;
+  seen: number;
+  /** The only keys to visit. */
+  readonly keys: string[] | undefined;
+  /** Whether the writes of an AOF have been left to it. */
+  isForAof: boolean;
+}
+
 export class SearchIndex {
   readonly fields: Field[] = [];
   readonly arena = new Arena();
@@ -99,8 +108,8 @@ export class SearchIndex {
   mostValues = 0;
   readonly stopWords: ReadonlySet<string>;
   readonly source: Source;
-  /** The state of the initial scan; undefined when it has finished. If it has `keys`, it visits only those. */
-  scan: { cursor: number; seen: number; keys: string[] | undefined } | undefined = undefined;
+  /** Undefined when the initial scan has finished. */
+  scan: Scan | undefined = undefined;
   /** If SKIPINITIALSCAN has left out keys: the sequence number of the last write that the index ignores. */
   skippedOrder: number | undefined = undefined;
   /** What `used_memory` has counted of `bytes`. */
