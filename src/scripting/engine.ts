@@ -51,7 +51,7 @@ export interface ScriptEngine {
 export interface CodeKeeper {
   /** Whether code of this size would be kept. The code of idle scripts may be dropped for it. */
   makesRoom(bytes: number): boolean;
-  /** Replaces a script that was interpreted with its compiled code. */
+  /** Replaces a script with its compiled code. From the second time on, that counts as a recompilation. */
   promote(script: Script): void;
   /** Replaces compiled code with code that has a further form. */
   replace(script: Script): void;

@@ -68,6 +68,16 @@ describe('a full heap', () => {
     expect(await text(client, 'PING')).toBe('+PONG');
   });
 
+  test('aborts a script that reads more small elements than fit', async () => {
+    const [client] = await start(128);
+    await client.send('EVAL', "for i = 1, 3e6 do redis.call('RPUSH', 'l', 'e' .. i) end", 0);
+    const script = "return #redis.call('LRANGE', 'l', 0, ARGV[1])";
+    expect(await client.send('EVAL', script, 0, -1)).toMatchObject({
+      text: expect.stringMatching(/not enough memory/),
+    });
+    expect(await client.send('EVAL', script, 0, 999_999)).toMatchObject({ value: 1_000_000n });
+  });
+
   test('refuses the rest of a transaction that would pass the limit', async () => {
     const [client] = await start(SMALL_MB);
     const adds = Array.from({ length: 10_000 }, (_, i) => ['VADD', `k${i}`, 'VALUES', 1, 1, 'e']);

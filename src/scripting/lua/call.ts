@@ -38,6 +38,8 @@ export const NO_VALUES: LuaValue[] = [];
 
 /** Generators nest this deep before the driver starts a new segment, to bound V8's stack. */
 export const SEGMENT = 64;
+/** Only generators pass longer lists to a Lua function, because they can do so on a new segment. */
+export const MAX_PLAIN_ARGUMENTS = 250;
 /** The limit on call depth, after PUC Lua's LUAI_MAXCALLS. A multiple of SEGMENT. */
 export const MAX_DEPTH = 312 * SEGMENT;
 /** The limit on nested calls made by libraries and metamethods: PUC Lua's LUAI_MAXCCALLS. */

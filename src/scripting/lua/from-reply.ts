@@ -38,22 +38,36 @@ const TRUE = 116; // t
 const SAFE_DIGITS = 15;
 /** Replies larger than this many bytes are charged to the script's memory limit. */
 const COUNTED_BYTES = 1024;
+/** Values take more memory than their RESP, so each batch of them is charged too. */
+const BATCH_VALUES = 1024;
+const BATCH_BYTES = 64 * BATCH_VALUES;
+/** An aggregate of more bytes takes about a time slice to convert, which a restart would waste. */
+const ATTEMPTED_BYTES = 512 * 1024;
 
 export class ReplyReader {
   private buf: Buffer = Buffer.alloc(0);
   private at = 0;
+  private valuesLeft = 0;
 
-  constructor(private readonly lua: Pick<LuaRuntime, 'charge'>) {}
+  constructor(private readonly lua: Pick<LuaRuntime, 'charge' | 'needsGenerators'>) {}
 
   /** @throws LuaError if the reply exceeds the script's memory limit */
   read(buf: Buffer, start: number, end: number): LuaValue {
-    if (end - start > COUNTED_BYTES) this.lua.charge(end - start);
+    if (end - start > COUNTED_BYTES) {
+      if (end - start > ATTEMPTED_BYTES && buf[start] !== BULK) this.lua.needsGenerators();
+      this.lua.charge(end - start);
+    }
+    this.valuesLeft = BATCH_VALUES;
     this.buf = buf;
     this.at = start;
     return this.value();
   }
 
   private value(): LuaValue {
+    if (--this.valuesLeft === 0) {
+      this.valuesLeft = BATCH_VALUES;
+      this.lua.charge(BATCH_BYTES);
+    }
     switch (this.buf[this.at++]) {
       case BULK:
         return this.bulk();

@@ -39,6 +39,7 @@ import {
   first,
   MAX_DEPTH,
   MAX_LIBRARY_DEPTH,
+  MAX_PLAIN_ARGUMENTS,
   RESTART,
   SEGMENT,
   Segment,
@@ -102,9 +103,6 @@ const MAX_REFILLS = 16;
 const CALLS_AFTER_REFILL = 200_000;
 /** A plain form that has bailed out this often is disabled. */
 const MAX_BAILS = 8;
-
-/** Generators pass longer lists to a Lua function on a new segment, which an attempt cannot do. */
-const MAX_ATTEMPT_ARGUMENTS = 250;
 
 /** How an EVAL script is compiled: see tiers.ts. */
 export type ScriptForm = 'direct' | 'generators';
@@ -553,7 +551,7 @@ export class Lua implements Interpreter {
   }
 
   checkArguments(callee: LuaValue, args: readonly LuaValue[]): void {
-    if (args.length > MAX_ATTEMPT_ARGUMENTS && isOfLua(this, callee)) this.needsGenerators();
+    if (args.length > MAX_PLAIN_ARGUMENTS && isOfLua(this, callee)) this.needsGenerators();
   }
 
   storable(text: string): string {

@@ -155,7 +155,7 @@ export class EvaluatedScript implements Script, Restartable {
   }
 }
 
-/** It has one form or both. The cache accounts for each combination as a new script. */
+/** It has one form, or both if the cache has room. The cache accounts for each combination as a new script. */
 export class CompiledScript implements Script, Restartable {
   readonly bytes: number;
   readonly compiledBytes: number | undefined;
@@ -201,8 +201,11 @@ export class CompiledScript implements Script, Restartable {
     this.credit = Math.max(0, this.credit) - RUNS_PER_RESTART;
     if (this.generators !== undefined) return this.generators;
     const generators = source.compile('generators');
-    if (!(generators instanceof LuaError))
-      source.keeper.replace(new CompiledScript(source, direct, generators, this.credit));
+    if (generators instanceof LuaError) return generators;
+    const { keeper } = source;
+    if (keeper.makesRoom(this.bytes + generators.bytes))
+      keeper.replace(new CompiledScript(source, direct, generators, this.credit));
+    else keeper.promote(new CompiledScript(source, undefined, generators, -RUNS_PER_RESTART));
     return generators;
   }
 }

@@ -26,7 +26,7 @@ function table(entries: Record<string, LuaValue> | LuaValue[]): LuaTable {
 }
 
 describe('a reply is converted to a Lua value', () => {
-  const reader = new ReplyReader({ charge() {} });
+  const reader = new ReplyReader({ charge() {}, needsGenerators() {} });
   const read = (text: string) => {
     const bytes = Buffer.from(`xx${text.replaceAll(' ', '\r\n')}\r\n`, 'latin1');
     return plain(reader.read(bytes, 2, bytes.length));

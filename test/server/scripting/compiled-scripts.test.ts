@@ -71,7 +71,7 @@ test('only one script may exceed the cap', async () => {
 
 test('the cap follows maxmemory', async () => {
   const { server, info, load } = await start(0);
-  for (let i = 0; i < 100; i++) load(i);
+  for (let i = 0; i < 200; i++) load(i);
   expect(info('used_memory_vm_eval')).toBeGreaterThan(16 * MIB);
   server.call('CONFIG', 'SET', 'maxmemory', '8mb');
   expect(info('used_memory_vm_eval') / MIB).toBeCloseTo(7.8, 0);

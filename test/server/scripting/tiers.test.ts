@@ -1,12 +1,15 @@
 /** A script gives the same results in every tier and after a restart, and runs in the tier that suits it. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { DirectAttempt } from '../../../src/scripting/lua/attempt.js';
+import { ReplyReader } from '../../../src/scripting/lua/from-reply.js';
 import { Lua } from '../../../src/scripting/lua/lua.js';
+import { CompiledScripts } from '../../../src/server/scripting/compiled-scripts.js';
 import { ProgramMaker } from '../../differential/lua/programs.js';
 import { Random } from '../../differential/random.js';
 import { infoNumber } from '../../support/info.js';
 import { forceRestarts, printing } from '../../support/lua-restarts.js';
 import { Opened } from '../../support/opened.js';
+import { manualStopwatch } from '../../support/work-time.js';
 
 const opened = new Opened();
 const RESTARTS = 'coroutine.wrap(function() end)()';
@@ -42,6 +45,8 @@ describe('a hot script', () => {
   const SCRIPT = `if ARGV[1] == 'long' then ${RESTARTS} end return redis.call('INCR', KEYS[1])`;
 
   async function start() {
+    // No pause of the machine may cause a restart.
+    manualStopwatch();
     const server = await opened.server({});
     const compiled = callsOf(Lua.prototype, 'compile');
     const attempts = callsOf(DirectAttempt.prototype, 'run');
@@ -49,7 +54,7 @@ describe('a hot script', () => {
     return {
       server,
       /** The forms that have been compiled. */
-      forms: () => compiled.map((call) => (call[3] ? 'direct' : 'generators')),
+      forms: () => compiled.map((call) => call[3]),
       /** @returns how many of the runs began as direct code */
       run(times: number, kind = 'short') {
         const before = attempts.length;
@@ -85,6 +90,28 @@ describe('a hot script', () => {
     expect(run(1000, 'long')).toBeLessThan(8);
     run(256);
     expect(run(10)).toBe(10);
+  });
+
+  test('keeps only its generators if the cache has no room for both forms', async () => {
+    const { forms, run, server } = await start();
+    run(2000);
+    const { makesRoom } = CompiledScripts.prototype;
+    const spy = vi.spyOn(CompiledScripts.prototype, 'makesRoom');
+    onTestFinished(() => spy.mockRestore());
+    spy.mockImplementation(function (owner, bytes) {
+      return bytes < 1.7 * owner.script.bytes && makesRoom.call(this, owner, bytes);
+    });
+    run(1000, 'long');
+    expect(forms()).toEqual(['direct', 'generators']);
+    expect(infoNumber(String(server.call('INFO')), 'recompiled_scripts')).toBe(1);
+  });
+
+  test('converts a large array once, although it restarts', async () => {
+    const server = await opened.server({ 'lua-compile-at-once': true });
+    server.call('RPUSH', 'l', ...Array(6000).fill('x'.repeat(100)));
+    const arrays = callsOf(ReplyReader.prototype, 'array');
+    const script = `local n = #redis.call('LRANGE', 'l', 0, -1) ${RESTARTS} return n`;
+    expect([server.call('EVAL', script, 0), arrays.length]).toEqual([6000, 1]);
   });
 
   test('becomes direct code although its first run was long', async () => {

@@ -26,7 +26,7 @@
  * Evaluation order is observable: PUC Lua reads a function's own locals only when it applies the
  * operator, but every other operand as soon as it reaches it.
  */
-import { FULL, LEAVE } from '../call.js';
+import { FULL, LEAVE, MAX_PLAIN_ARGUMENTS } from '../call.js';
 import type {
   Binary,
   Call,
@@ -622,6 +622,8 @@ export abstract class ExpressionWriter {
       this.out.line(
         `if (!(${callee} instanceof $F) || ${callee}.raw === undefined${isPure}) return $B;`,
       );
+      if (!Array.isArray(args))
+        this.out.line(`if (${args}.length > ${MAX_PLAIN_ARGUMENTS} && ${callee}.cell) return $B;`);
       this.out.line(`if (($r = ${callee}.raw(${spread})) === $B) return $B;`, site);
       return;
     }
