@@ -21,7 +21,10 @@ interface Project {
     readonly browser?: { readonly enabled?: boolean };
     env?: Record<string, string | undefined>;
   };
-  readonly vitest?: { readonly projects: readonly Pick<Project, 'config' | 'vite'>[] };
+  readonly vitest?: {
+    readonly config?: Project['config'];
+    readonly projects: readonly Pick<Project, 'config' | 'vite'>[];
+  };
   readonly vite?: {
     readonly config: { readonly server: { readonly fs: { readonly allow: string[] } } };
   };
@@ -37,12 +40,14 @@ export async function setup(project: Project = { config: {} }): Promise<() => Pr
   const { config } = project;
   const options = config.provide?.respd;
   const server = new GlobalServer(options, false);
+  const served = (project.isRootProject?.() && project.vitest?.projects) || [project];
+  const configs = [config, project.vitest?.config, ...served.map((each) => each.config)];
+  const hasUsers = (options?.user ?? options?.aclfile) !== undefined;
+  const keepsPassword =
+    hasUsers || config.env?.['REDIS_PASSWORD'] === '' || hasPasswordWithoutAddress(configs);
   const prepare = async () => {
     const variables = testVariables(await server.prepare());
     setVariables(variables);
-    // The project's REDIS_PASSWORD may be empty, or belong to an ACL user of this server.
-    const keepsPassword =
-      (options?.user ?? options?.aclfile) !== undefined || config.env?.['REDIS_PASSWORD'] === '';
     const entries = Object.entries(variables).filter(
       ([name, value]) => value !== undefined || !(keepsPassword && name === 'REDIS_PASSWORD'),
     );
@@ -55,9 +60,14 @@ export async function setup(project: Project = { config: {} }): Promise<() => Pr
   };
   await prepare();
   project.onTestsRerun?.(prepare);
-  const served = (project.isRootProject?.() && project.vitest?.projects) || [project];
   for (const each of served) watchProject(each);
   return () => server.close();
+}
+
+/** A password in the `env` option is known to be another server's only if that server's address is there too. */
+function hasPasswordWithoutAddress(configs: readonly (Project['config'] | undefined)[]): boolean {
+  const has = (name: string): boolean => configs.some((each) => each?.env?.[name] !== undefined);
+  return has('REDIS_PASSWORD') && !has('REDIS_URL') && !has('REDIS_PORT');
 }
 
 function watchProject({ config, vite }: Pick<Project, 'config' | 'vite'>): void {

@@ -98,10 +98,11 @@ describe("respd's address wins over", () => {
 });
 
 test.each([
-  ['pw', "{ user: 'ann on >pw ~* +@all' }"],
-  ['', '{}'],
-])("vitest keeps the project's password %j with the options %s", (password, options) => {
-  const settings = `globalSetup: 'respd/vitest', env: { REDIS_PASSWORD: '${password}' }, provide: { respd: ${options} }`;
+  ['pw', "REDIS_PORT: '6379'", "{ user: 'ann on >pw ~* +@all' }"],
+  ['', "REDIS_PORT: '6379'", '{}'],
+  ['required', "REDIS_HOST: 'localhost'", '{}'],
+])('vitest keeps the password %j beside %s, with the options %s', (password, other, options) => {
+  const settings = `globalSetup: 'respd/vitest', env: { REDIS_PASSWORD: '${password}', ${other} }, provide: { respd: ${options} }`;
   const code = `test('password', () => deepStrictEqual(process.env.REDIS_PASSWORD, '${password}'));`;
   runTests('vitest', 'acl', settings, code);
 });
