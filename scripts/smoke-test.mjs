@@ -1,27 +1,45 @@
 /**
- * Checks that the built server works on this platform: it starts, answers PING, completes a BGSAVE, shuts
- * down, and loads the saved key after a restart. It also checks that the kernel locks an AOF. The script needs only Node.js and the npm packages, so
- * CI can run it on macOS and Windows.
+ * Checks that a packed package works on this platform: `node scripts/smoke-test.mjs TARBALL`.
+ *
+ * It installs the tarball into a new project, and uses the library and `respd run`. The server must complete a
+ * BGSAVE, load the saved key after a restart, and lock its AOF. The script needs only Node.js and the npm
+ * packages, so CI can run it on macOS and Windows.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
+import crossSpawn from 'cross-spawn';
 import { Redis } from 'ioredis';
 
-const MAIN = fileURLToPath(new URL('../dist/main.js', import.meta.url));
 const HOST = '127.0.0.1';
 /** The server is killed after this time, which fails whatever step is waiting for it. */
 const TIMEOUT_MS = 60_000;
+const PROGRAM = `
+  import { createServer, spawnServer } from 'respd';
+  for (const start of [createServer, spawnServer]) {
+    const server = await start();
+    console.log(await server.call('PING'));
+    await server.close();
+  }`;
 
+assert.equal(process.argv.length, 3, 'Usage: node scripts/smoke-test.mjs TARBALL');
 const dir = mkdtempSync(join(tmpdir(), 'respd-smoke-'));
+const MAIN = join(dir, 'node_modules', 'respd', 'bin', 'respd.cjs');
 try {
+  writeFileSync(join(dir, 'package.json'), '{}');
+  writeFileSync(join(dir, 'program.mjs'), PROGRAM);
+  run('npm', 'install', resolve(process.argv[2]));
+  assert.equal(run('node', 'program.mjs'), 'PONG\nPONG');
+  assert.match(
+    run('npx', '--no', '--', 'respd', 'run', '--', 'node', '-p', 'process.env.REDIS_URL'),
+    /^redis:/,
+  );
   await withServer(async (redis) => {
     assert.equal(await redis.ping(), 'PONG');
     await redis.set('key', 'value');
@@ -34,6 +52,19 @@ try {
   console.log(`Smoke test passed on ${process.platform}, Node.js ${process.version}.`);
 } finally {
   rmSync(dir, { recursive: true, force: true });
+}
+
+/** Runs a program in the project. @returns its output */
+function run(program, ...args) {
+  const options = {
+    cwd: dir,
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'inherit'],
+    timeout: TIMEOUT_MS,
+  };
+  const { error, status, stdout } = crossSpawn.sync(program, args, options);
+  assert.equal(status, 0, error ?? `${program} failed: ${stdout}`);
+  return stdout.trim();
 }
 
 /** A second server is refused without the wait for a lease, and kill -9 of the first frees the AOF. */

@@ -15,8 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The oldest that respd supports, the oldest that is maintained, and the newest.
-        node: [20, 22, 26]
+        node: [20, 22, 24, 26]
     env:
       CI_NODE: ${{ matrix.node }}
     runs-on: ubuntu-latest
@@ -67,5 +66,6 @@ jobs:
           node-version: ${{ matrix.node }}
           cache: npm
       - run: npm ci --ignore-scripts
-      - run: npm run build
-      - run: node scripts/smoke-test.mjs
+      - run: npm pack
+      - run: node scripts/smoke-test.mjs respd-*.tgz
+        shell: bash
