@@ -23,35 +23,6 @@ const ALONE = [
   'test/server/observability/slow-commands.test.ts',
 ];
 
-/** These files start many servers, wait for their timers or try many random inputs. They run in the long suite. */
-export const LONG = [
-  'test/app/hosted-services.test.ts',
-  'test/cli/{forms,mistakes,password-variables,program-names,run}.test.ts',
-  'test/cluster/interchange/*.test.ts',
-  'test/cluster/migration-waits.test.ts',
-  'test/cluster/slot-migration/{migrateslots,side-effects}.test.ts',
-  'test/commands/set/expire-model.test.ts',
-  'test/crash/{damage,disk-full,kill,resource-exhaustion,snapshot-worker}.test.ts',
-  'test/datastructs/{memory/arena,simd/vectors,skiplist/skiplist}.test.ts',
-  'test/differential/{eviction,frequencies,propagation,pubsub,scripting}.test.ts',
-  'test/differential/{lua/language,lua-lib/lua-lib,lua-libraries}.test.ts',
-  'test/docs/operations.test.ts',
-  'test/fuzz/protocol.test.ts',
-  'test/histories/histories.test.ts',
-  'test/interchange/**/*.test.ts',
-  'test/keyspace/{defrag/defragmenter,defrag/evacuate,packing/history,packing/open-values}.test.ts',
-  'test/library/{deployments,hold-process,large-data-file,running-clock,stream-readers,undefined-options}.test.ts',
-  'test/modules/json/dialects.test.ts',
-  'test/persistence/{aof/checksums,rdb/damage}.test.ts',
-  'test/resp/{many-arguments,request-reader}.test.ts',
-  'test/server/acl/key-access.test.ts',
-  'test/server/memory/{heap-guard,hit-ratio,recount}.test.ts',
-  'test/server/persistence/{held-input,operator-files,snapshot-exact}.test.ts',
-  'test/server/scripting/{compiled-scripts,tiers}.test.ts',
-  'test/tools/{check-aof,check-rdb}.test.ts',
-  'test/web/{connections,key-scan}.test.ts',
-];
-
 /** With a worker on each core, fewer and single-threaded collections take a tenth less CPU. */
 export const THROUGHPUT_FLAGS = [
   '--min-semi-space-size=64',
@@ -114,7 +85,7 @@ export default defineConfig({
         test: {
           name: 'shared',
           include: ['test/**/*.test.ts'],
-          exclude: [...NOT_TESTS, ...ALONE, ...LONG, ...LEFT_OUT],
+          exclude: [...NOT_TESTS, ...ALONE, ...LEFT_OUT],
           isolate: false,
           execArgv: THROUGHPUT_FLAGS,
         },

@@ -6,20 +6,17 @@
 import { defineConfig } from 'vitest/config';
 import { builtSources } from './test/support/built-sources.js';
 import { skipReporter } from './test/support/skip-reporter.js';
-import { LONG, NOT_TESTS, SETUP, THROUGHPUT_FLAGS } from './vitest.config.js';
+import { NOT_TESTS, SETUP, THROUGHPUT_FLAGS } from './vitest.config.js';
 
 /** CPU-bound and independent of real time. */
 const DETERMINISTIC = [
   'test/simulation/*.long.ts',
-  'test/differential/lua/language.test.ts',
+  'test/differential/lua/language.long.ts',
   'test/commands/growth.long.ts',
 ];
 
 /** These spend much of their time waiting for the timers of real servers. */
-const INTERCHANGE = [
-  'test/interchange/**/*.{long,test}.ts',
-  'test/cluster/interchange/*.{long,test}.ts',
-];
+const INTERCHANGE = ['test/interchange/**/*.long.ts', 'test/cluster/interchange/*.long.ts'];
 
 /** These install the newest versions of other packages, so a release of one can fail them. */
 const EXAMPLES = ['test/examples/*.long.ts'];
@@ -28,7 +25,7 @@ const EXAMPLES = ['test/examples/*.long.ts'];
 const RELEASES = ['test/releases/*.long.ts'];
 
 /** Many of these run at once, so that their waits overlap. */
-const HISTORIES = ['test/histories/*.long.ts'];
+const HISTORIES = ['test/histories/histories.long.ts'];
 
 /** These cut the network between processes, and wait for their timeouts. */
 const PARTITIONS = ['test/partitions/*.long.ts'];
@@ -36,15 +33,15 @@ const PARTITIONS = ['test/partitions/*.long.ts'];
 /** These build a Debian system, and run it in containers. */
 const CONTAINERS = ['test/deploy/containers/*.long.ts'];
 
-const GENERAL = ['test/**/*.long.ts', ...LONG, 'test/differential/differential.test.ts'];
+const GENERAL = ['test/**/*.long.ts', 'test/differential/differential.test.ts'];
 
 /** These measure or fill the heap of their process. */
 const ISOLATED = [
   'test/memory/*.long.ts',
   'test/modules/json/many-matches.long.ts',
   'test/modules/search/backlog.long.ts',
-  'test/resp/many-arguments.test.ts',
-  'test/server/memory/recount.test.ts',
+  'test/resp/many-arguments.long.ts',
+  'test/server/memory/recount.long.ts',
 ];
 
 /** These spy on the exports of a module. */

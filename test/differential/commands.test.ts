@@ -16,6 +16,7 @@ import {
 import { type Reply, RespClient } from '../support/resp-client.js';
 import { THREADS } from '../support/threads.js';
 import { formsOf, isSince } from './forms.js';
+import { existsIn } from './versions.js';
 
 /** A reply as plain values: maps as objects, and sets in order. */
 type Plain = string | Plain[] | { [name: string]: Plain };
@@ -49,7 +50,7 @@ describeWithRedis('The command table', () => {
   const isOld = !isSince(version, '7.2');
   /** The commands that exist in the other server's version. */
   const shared = formsOf(coreCommands)
-    .filter(({ spec }) => isSince(version, spec.since))
+    .filter(({ spec }) => existsIn(version, spec))
     .map(({ name }) => name)
     .sort();
   let respd: RespdServer;

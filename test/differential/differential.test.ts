@@ -13,7 +13,7 @@
  *     reply-schema.ts          validates replies against the spec
  *     dataset.ts, scan.ts      compare whole datasets and full SCAN iterations
  *     event-tap.ts             compares keyspace notifications
- *     sides.ts                 compares all bytes sent to several clients (pubsub.test.ts,
+ *     sides.ts                 compares all bytes sent to several clients (pubsub.long.ts,
  *                              tracking.test.ts)
  *     report.ts                shrinks and reports a difference
  *
@@ -29,7 +29,7 @@
  *
  * A test below fails if a command never succeeds, which means its generated arguments are useless.
  * A command group whose specs declare keys automatically gets its own keys (`hash:3`). Propagation
- * is compared in propagation.test.ts.
+ * is compared in propagation.long.ts.
  * DIFF_SEED, DIFF_COUNT and DIFF_LOW=1 (low encoding thresholds) select another stream, and
  * DIFF_TALLIES=1 prints what was sent. REDIS_SERVER names another redis-server; against 7.2 the
  * differences of 7.0 are not excused.

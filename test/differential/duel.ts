@@ -145,7 +145,7 @@ export class Duel {
       }
       from = to;
     }
-    // Pushes are compared elsewhere: tracking.test.ts, pubsub.test.ts.
+    // Pushes are compared elsewhere: tracking.test.ts, pubsub.long.ts.
     for (const { ours, theirs } of this.connections) {
       ours.outOfBand.length = 0;
       theirs.outOfBand.length = 0;

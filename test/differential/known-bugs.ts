@@ -218,14 +218,14 @@ const KNOWN_BUGS: readonly KnownBug[] = [
     what: 'Above maxmemory, even commands that need no memory are not queued.',
     before: { Redis: '7.4' },
     fix: 'Redis 12961',
-    workaround: 'eviction.test.ts queues only commands that need memory.',
+    workaround: 'eviction.long.ts queues only commands that need memory.',
   },
   {
     requests: /^/,
     what: 'The CRLF after an argument is not checked.',
     before: { Redis: UNFIXED, Valkey: '9.0.5' },
     fix: 'Valkey 2872',
-    workaround: 'test/fuzz/protocol.test.ts skips such streams.',
+    workaround: 'test/fuzz/protocol.long.ts skips such streams.',
   },
   {
     requests: /^CLIENT REPLY /,

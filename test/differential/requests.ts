@@ -158,7 +158,7 @@ export class RequestGenerator {
   }
 
   private isKnown(spec: ArgSpec): boolean {
-    return spec.since === undefined || isSince(this.version, spec.since);
+    return spec.onlyIn !== 'respd' && isSince(this.version, spec.since ?? '0');
   }
 
   private inSomeCase(word: string): Buffer {

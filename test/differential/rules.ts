@@ -51,8 +51,8 @@ const OWN_AFFAIR = 'tells of the process, not of the data';
 const BY_UNIT_TESTS = 'lists all commands, whose number differs by version; unit tests compare it';
 const UNANSWERED_AUTH = 'Redis may not answer it in a pipeline (known-bugs.ts)';
 const BY_ACL_TEST = 'would lock clients out, or is told otherwise by 7.0; acl.test.ts compares it';
-const BY_SCRIPTING_TEST = 'needs scripts that make sense, which scripting.test.ts has';
-const BY_PUBSUB_TEST = 'answers with pushes, and several; pubsub.test.ts compares it';
+const BY_SCRIPTING_TEST = 'needs scripts that make sense, which scripting.long.ts has';
+const BY_PUBSUB_TEST = 'answers with pushes, and several; pubsub.long.ts compares it';
 const BY_REPLICATION = 'needs another server';
 const CHANNELS = ['a', 'b', 'ab', '', 'channel:1', 'channel:2', 'channel:3', 'nobody'];
 const PREFIXES = [...words('string: str list: a b'), ''];
@@ -162,7 +162,7 @@ export const RULES: Readonly<Record<string, Rule>> = {
   'function|load': { alwaysFails: BY_SCRIPTING_TEST },
   'function|restore': { alwaysFails: BY_SCRIPTING_TEST },
   'script|kill': { alwaysFails: 'no script runs between two commands' },
-  'function|dump': { excluded: 'carries the RDB version of the server; scripting.test.ts has it' },
+  'function|dump': { excluded: 'carries the RDB version of the server; scripting.long.ts has it' },
   multi: { excluded: 'the stream sends whole transactions, so that none stays open' },
   exec: { weight: 0.1 },
   discard: { weight: 0.1 },
@@ -205,9 +205,9 @@ export const RULES: Readonly<Record<string, Rule>> = {
 
   // The server.
   shutdown: { excluded: 'ends the server' },
-  migrate: { excluded: 'wants a third server; test/interchange/migrate.test.ts has one' },
+  migrate: { excluded: 'wants a third server; test/interchange/migrate.long.ts has one' },
   debug: { excluded: 'shows what is inside; the checks of the data set use DEBUG DIGEST' },
-  monitor: { excluded: 'makes the connection a stream; pubsub.test.ts compares what it shows' },
+  monitor: { excluded: 'makes the connection a stream; pubsub.long.ts compares what it shows' },
   'slowlog|get': {
     agree: sameSlowCommands,
     because: 'addresses differ, and how long they took; respd hides what is wrong in AUTH, too',

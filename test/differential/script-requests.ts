@@ -1,5 +1,5 @@
 /**
- * Generates script requests for scripting.test.ts. The scripts exercise the boundary between Lua
+ * Generates script requests for scripting.long.ts. The scripts exercise the boundary between Lua
  * and the server (reply conversion in both directions, errors and their locations, KEYS and ARGV,
  * protocols, databases) and are run in several ways.
  */

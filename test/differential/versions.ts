@@ -270,5 +270,5 @@ export function versionDifference(
 
 /** Whether a command exists in this version at all. */
 export function existsIn(version: string, spec: CommandDeclaration): boolean {
-  return isSince(version, spec.since);
+  return spec.onlyIn !== 'respd' && isSince(version, spec.since);
 }

@@ -23,8 +23,10 @@ describe.each(RELEASES)('release $version', ({ commit, version }) => {
     writeFileSync(path('package.json'), JSON.stringify({ ...manifest, scripts: {} }));
     for (const name of NOT_INTERFACES) writeFileSync(path('test/package', `${name}.ts`), '');
     rmSync(path('test', HANGING_FILE));
-    const forms = path('test/cli/forms.test.ts');
-    if (existsSync(forms))
+    const forms = ['test', 'long']
+      .map((kind) => path(`test/cli/forms.${kind}.ts`))
+      .find(existsSync);
+    if (forms !== undefined)
       writeFileSync(
         forms,
         readFileSync(forms, 'utf8').replace('const VALUES = {', `$& ${NEWER_VALUES}`),

@@ -2,6 +2,7 @@
  * Runs the tests of an earlier release, in a folder that their-tests.long.ts has prepared. Their imports
  * of the library get today's package. The few other modules that they import come from today's build.
  */
+import { existsSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
@@ -13,6 +14,11 @@ const RENAMED: Record<string, string> = {
   'cli/client/command-help.js': `export * from '/src/app/command-help.js';`,
   'library/controls/host.js': `export { startControlled as startHost } from '/src/library/controls/controlled-server.js';`,
 };
+
+/** From 0.10.0 on, the slower tests of these interfaces are named `*.long.ts`. */
+const SLOWER = existsSync('test/cli/forms.long.ts')
+  ? ['test/{cli,library,web}/*.long.ts', 'test/docs/operations.long.ts']
+  : [];
 
 export default defineConfig({
   root: process.cwd(),
@@ -38,6 +44,7 @@ export default defineConfig({
       'test/cli/**/*.test.ts',
       'test/docs/{operations,recipes}.test.ts',
       'test/package/projects.long.ts',
+      ...SLOWER,
     ],
     server: { deps: { external: [/\/(build|dist)\//] } },
     setupFiles: SETUP,

@@ -1,4 +1,4 @@
-/** Set member TTLs: syntax, events, propagation, encodings and files. See also expire-model.test.ts. */
+/** Set member TTLs: syntax, events, propagation, encodings and files. See also expire-model.long.ts. */
 import { createClient } from 'redis';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';

@@ -1,4 +1,4 @@
-/** `keep-previous-files`. test/docs/operations.test.ts follows the manual's way back. */
+/** `keep-previous-files`. test/docs/operations.long.ts follows the manual's way back. */
 import {
   chmodSync,
   existsSync,

@@ -53,6 +53,8 @@ const EXCEPTIONAL = [
   'XIDMPRECORD s p m 1-1',
 ].map((line) => line.split(' ').map((word) => Buffer.from(word)));
 
+const CURE =
+  'Give call.propagateAs a request that Redis 6.2 knows. If there is none, add the command to EXCEPTIONS and EXCEPTIONAL';
 const SEEDS = [1, 2];
 const BATCHES = 50;
 const BATCH = 30;
@@ -118,7 +120,7 @@ describe('Propagated commands', () => {
       }
     }
     const unexpected = [...found].filter(([word]) => !EXCEPTIONS.has(word));
-    expect(unexpected).toEqual([]);
+    expect(unexpected, CURE).toEqual([]);
     expect([...found.keys()].sort()).toEqual([...EXCEPTIONS.keys()].sort());
     const writers = coreCommands.filter(
       ({ flags, group }) => flags.includes('write') && group !== 'scripting',

@@ -1,4 +1,4 @@
-/** `emulate` with a hosted service. BullMQ runs under each in test/interchange/bullmq.test.ts. */
+/** `emulate` with a hosted service. BullMQ runs under each in test/interchange/bullmq.long.ts. */
 import { Redis as RestClient } from '@upstash/redis';
 import { describe, expect, it } from 'vitest';
 import { createCluster, createSentinels } from '../../src/index.js';
