@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { CreateServerOptions } from '../../src/index.js';
-import { findDirective } from '../../src/server/config/directives/index.js';
+import { DIRECTIVES, findDirective } from '../../src/server/config/directives/index.js';
 import { loadConfig } from '../../src/server/config/file.js';
 import { MemoryFiles, makeConfig } from '../server/config/memory-files.js';
 import { Opened } from '../support/opened.js';
@@ -132,6 +132,21 @@ describe.skipIf(lacksSuccessors())('redis-version 8.8.0 compared with Redis 8.8'
       expect(await ask(client, `CONFIG SET ${name} ${value}`)).toBe('+OK');
     }
   });
+});
+
+it.skipIf(lacksSuccessors())('stability.md names each directive that only respd has', async () => {
+  // The peers have no modules, and BACKUP is newer than they are.
+  const isOfRedis = /^(bf|cf|ts|search)-(?!approximate)|^backup|^io-threads-do-reads$/;
+  let own = Object.keys(DIRECTIVES).filter(
+    (name) => !DIRECTIVES[name].since && !isOfRedis.test(name),
+  );
+  for (const peer of SUCCESSORS) {
+    const theirs = await configOf(await opened.client(await startSuccessor(opened, peer)), own);
+    own = own.filter((name) => !theirs.has(name));
+  }
+  const page = readFileSync('docs/stability.md', 'utf8');
+  expect(own).toContain('emulate');
+  expect(own.filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
 });
 
 describe.skipIf(lacksSuccessors()).each(SUCCESSORS)('compared with %s', (peer) => {

@@ -1,5 +1,5 @@
 /**
- * Runs each row of the table of `--dir` in docs/run.md on today's package and on each release. Today's
+ * Runs each row of the table of `--dir` in docs/legacy.md on today's package and on each release. Today's
  * package also opens the folders that the releases leave.
  */
 import { spawn } from 'node:child_process';
@@ -15,7 +15,7 @@ import { checkout, RELEASES } from './releases.js';
 const opened = new Opened();
 const TODAY = distFile('main.js');
 const ROWS = [
-  ...readFileSync('docs/run.md', 'utf8').matchAll(/^\| `respd (.+)` \| (.+) \|$/gm),
+  ...readFileSync('docs/legacy.md', 'utf8').matchAll(/^\| `respd (.+)` \| (.+) \|$/gm),
 ].map(([, form, result]) => ({ form, result }));
 const NO_SUCH_FORM = 'no such form';
 

@@ -30,7 +30,7 @@ Both have the command RESPD, for the clock, faults and resets: send RESPD HELP.
   --private                only load DIRECTORY, as a fixture, and share nothing
   --test-reset-keeps-loaded-data yes
                            RESPD RESET returns to the data loaded from DIRECTORY
-  --data-file FILE         run the commands in FILE first, unless DIRECTORY keeps data already;
+  --data-file FILE         run the commands in FILE first; with --dir, add --data-file-runs;
                            RESPD RESET returns to the data of FILE
   --data-file-runs WHEN    with --dir: always, at each start and RESET; or once, only while
                            DIRECTORY has no data

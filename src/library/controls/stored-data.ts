@@ -1,7 +1,7 @@
 /**
  * Makes a shared server continue the data set of its folder, although the server before it may have
  * had other file names or another `appendonly`. The server always keeps its configured names: data
- * under another name is copied. docs/run.md lists the cases.
+ * under another name is copied. docs/legacy.md lists the cases.
  *
  * An RDB file beside an AOF is either an earlier state of the same data, or a second data set, which must
  * not be overwritten. It is known to be an earlier state if the AOF's base is a copy of it. Since a rewrite

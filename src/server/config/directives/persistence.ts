@@ -35,7 +35,7 @@ export const snapshotDirectives = {
   'rdb-version': oneOf(['auto', '9', '10', '11', '12', '80'], 'auto', {
     about:
       'The RDB format version to write: 9 for Redis 5 and 6, 10 for 7.0, 11 for 7.2, 12 for ' +
-      '7.4, or 80 for Valkey 9. auto picks the oldest version, from 10 up, that can hold the ' +
+      '7.4, or 80 for Valkey 9. auto picks the oldest version that can hold the ' +
       'data. Versions 9 and 10 drop some stream metadata, and log a warning. Replicas that do ' +
       'not report their version also get this format.',
   }),
