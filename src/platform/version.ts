@@ -4,7 +4,7 @@
 export const REDIS_VERSION = '7.2.6';
 
 /** respd's own version. It repeats package.json, so that no file has to be read at run time. */
-export const RESPD_VERSION = '0.9.0';
+export const RESPD_VERSION = '0.10.0';
 
 /** Converts `major.minor.patch` to 0x00MMmmpp, like `redis.REDIS_VERSION_NUM`. The patch is optional. */
 export function versionNumber(version: string): number {
