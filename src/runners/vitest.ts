@@ -8,6 +8,8 @@ import {
   addFirstSetup,
   FIRST_SETUP,
   GlobalServer,
+  hasPasswordWithoutAddress,
+  redirectedVariables,
   setVariables,
   testVariables,
 } from './global-server.js';
@@ -41,16 +43,20 @@ export async function setup(project: Project = { config: {} }): Promise<() => Pr
   const options = config.provide?.respd;
   const server = new GlobalServer(options, false);
   const served = (project.isRootProject?.() && project.vitest?.projects) || [project];
-  const configs = [config, project.vitest?.config, ...served.map((each) => each.config)];
+  const servedConfigs = served.map((each) => each.config);
+  const configs = [config, project.vitest?.config ?? {}, ...servedConfigs];
+  const redirected = redirectedVariables(config, servedConfigs);
   const hasUsers = (options?.user ?? options?.aclfile) !== undefined;
   const keepsPassword =
     hasUsers || config.env?.['REDIS_PASSWORD'] === '' || hasPasswordWithoutAddress(configs);
   const prepare = async () => {
     const variables = testVariables(await server.prepare());
     setVariables(variables);
-    const entries = Object.entries(variables).filter(
-      ([name, value]) => value !== undefined || !(keepsPassword && name === 'REDIS_PASSWORD'),
-    );
+    const entries = Object.entries(variables)
+      .filter(([name]) => !redirected.includes(name))
+      .filter(
+        ([name, value]) => value !== undefined || !(keepsPassword && name === 'REDIS_PASSWORD'),
+      );
     // The setups of all projects share `process.env`, so each project also gets its own copy.
     config.env = { ...config.env };
     setVariables(Object.fromEntries(entries), config.env);
@@ -62,12 +68,6 @@ export async function setup(project: Project = { config: {} }): Promise<() => Pr
   project.onTestsRerun?.(prepare);
   for (const each of served) watchProject(each);
   return () => server.close();
-}
-
-/** A password in the `env` option is known to be another server's only if that server's address is there too. */
-function hasPasswordWithoutAddress(configs: readonly (Project['config'] | undefined)[]): boolean {
-  const has = (name: string): boolean => configs.some((each) => each?.env?.[name] !== undefined);
-  return has('REDIS_PASSWORD') && !has('REDIS_URL') && !has('REDIS_PORT');
 }
 
 function watchProject({ config, vite }: Pick<Project, 'config' | 'vite'>): void {
