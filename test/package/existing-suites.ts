@@ -107,6 +107,22 @@ test.each([
   runTests('vitest', 'acl', settings, code);
 });
 
+test('vitest keeps the default address in `env` if it is redirected, and no other', () => {
+  const settings = (url: string) =>
+    `globalSetup: 'respd/vitest', setupFiles: ['respd/redirect'], env: { REDIS_URL: '${url}', REDIS_PASSWORD: 'required' }`;
+  const code = `
+test('uses database 1', async () => {
+  const redis = new Redis(process.env.REDIS_URL);
+  await redis.set('a', process.env.REDIS_PASSWORD);
+  await redis.quit();
+  deepStrictEqual([await server.keys('*', 1), process.env.REDIS_PASSWORD], [['a'], 'required']);
+}, 60_000);`;
+  expect(
+    warningsOf(runTests('vitest', 'kept', settings('redis://localhost:6379/1'), code)),
+  ).toEqual([]);
+  runTests('vitest', 'not-kept', settings(developers.url), OWN_SERVER);
+});
+
 describe.each(RUNNERS)('under %s', (runner, extension) => {
   const globalSetup = `globalSetup: 'respd/${runner}'`;
   const isolate = runner === 'jest' ? 'respd/jest/isolate' : 'respd/isolate';
@@ -196,6 +212,28 @@ describe.each(RUNNERS)('under %s', (runner, extension) => {
     const warnings = warningsAfter('');
     expect(warnings).toEqual(isRedirected ? [] : [expect.stringContaining('localhost:6379')]);
     expect(warningsAfter("require('respd/redirect');")).toEqual([]);
+  });
+
+  test('one warning names a client that a global setup imports, and its cure works', async () => {
+    const root = `${runner}-global-client`;
+    writeEnv(root);
+    write(
+      `runners/${root}/app.cjs`,
+      "require('dotenv').config({ quiet: true }); module.exports = new (require('ioredis'))(process.env.REDIS_URL);",
+    );
+    const warningsWith = (top: string) => {
+      const start = runner === 'jest' ? "await require('respd/jest')(...args);" : '';
+      const body = `${start} await require('./app.cjs').flushdb(); await require('./app.cjs').quit();`;
+      write(`runners/${root}/setup.cjs`, `${top} module.exports = async (...args) => { ${body} };`);
+      write(`runners/${root}/global.mjs`, "export { default } from './setup.cjs';");
+      const files = runner === 'jest' ? "'./setup.cjs'" : "['respd/vitest', './global.mjs']";
+      return warningsIn('global-client', `globalSetup: ${files}`, "test('a', () => {});");
+    };
+    expect(warningsWith('')).toEqual([]);
+    expect(await developers.keys()).toEqual(['precious']);
+    expect(warningsWith("require('./app.cjs');")).toEqual([
+      expect.stringMatching(`:${developers.port}, .* inside the function`),
+    ]);
   });
 
   test('a run without Redis gets no warning', () => {

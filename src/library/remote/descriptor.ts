@@ -15,7 +15,8 @@ const NO_SETUP = `No respd setup has run for this test. Add one to the runner's 
   vitest:    globalSetup: 'respd/vitest'
   Jest:      globalSetup: 'respd/jest'
   node:test: node --import respd/node-test --test
-Or start any runner with: respd run -- COMMAND`;
+Or start any runner with: respd run -- COMMAND
+If this is a global setup, load the application inside its function, so that it connects after respd's setup.`;
 
 export interface Plan {
   readonly kind: 'server' | 'cluster' | 'sentinels';

@@ -23,7 +23,7 @@ export function causeOfForeign(
   if (overwritten !== undefined)
     return `${overwritten} was overwritten after respd's setup. Look for a setup file that assigns it, or a .env file that is loaded with \`override\`.`;
   if (naming.length > 0)
-    return `That address is in ${naming[0]}, which respd does not set. In a setup file, copy respd's REDIS_URL or REDIS_PORT to it.`;
+    return `That address is in ${naming[0]}, which respd does not set. Copy respd's REDIS_URL or REDIS_PORT to it, in a setup file that imports nothing and directly follows respd's.`;
   const orRedirect = isLocalHost(host)
     ? ", or load 'respd/redirect' first, in the setup files and in your own global setup"
     : '';
@@ -33,8 +33,9 @@ export function causeOfForeign(
 function namesAddress(name: string, value: unknown, host: string, port: number): boolean {
   if (/REDIS.*PORT$/.test(name)) return Number(value) === port;
   if (!/^rediss?:\/\//.test(String(value))) return false;
+  const isHost = (named: string): boolean => named === host || [named, host].every(isLocalHost);
   return orNone(() => [addressOf(String(value))]).some(
-    (address) => 'host' in address && address.port === port && address.host === host,
+    (address) => 'host' in address && address.port === port && isHost(address.host),
   );
 }
 

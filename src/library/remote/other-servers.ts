@@ -25,6 +25,9 @@ const BEFORE_SETUP =
 const EARLIER_FILE =
   "The application still uses the server of an earlier test file, so reset() and advance() act on a server that it does not use. With vitest's " +
   "`isolate: false`, modules and their clients outlive a file. Replace 'respd/isolate' by 'respd/vitest/worker', and call server.reset() before each test.";
+const OPENED_EARLY =
+  "It did so before respd's setup was loaded. List respd's setup files first. In a global setup or teardown, load the " +
+  'application inside the function, with `await import()` or `require()`.';
 const REPLY_TYPES = '+-:$*%_';
 
 const watch = new ThreadState<ConnectionWatch>('connectionWatch');
@@ -76,6 +79,7 @@ class ConnectionWatch {
     const sockets = watchSockets();
     this.open = new Set(sockets.list());
     sockets.stop();
+    for (const socket of this.open) this.checkOpenedEarly(socket);
   }
 
   beginRun(run: Descriptor): void {
@@ -110,11 +114,19 @@ class ConnectionWatch {
     } else this.checkForeign(host, port);
   }
 
-  private checkForeign(host: string, port: number): void {
+  private checkForeign(host: string, port: number, knownCause?: string): void {
     const cause = causeOfForeign(this.current, host, port);
     if (cause === undefined) return;
     const fact = `The test run has connected to ${host}:${port}, which is not respd's server.`;
-    this.warn(`${fact} ${cause}`, { code: 'RESPD_OTHER_SERVER' });
+    this.warn(`${fact} ${knownCause ?? cause}`, { code: 'RESPD_OTHER_SERVER' });
+  }
+
+  /** A runner imports the modules of a global setup before it calls any setup, and an import can connect. */
+  private checkOpenedEarly(socket: Socket): void {
+    const { connecting, remoteAddress, remotePort } = socket;
+    if (connecting) socket.once('connect', () => this.checkOpenedEarly(socket));
+    else if (remotePort !== undefined && !clientPorts(this.run).includes(remotePort))
+      orNone(() => [this.checkForeign(remoteAddress!, remotePort, OPENED_EARLY)]);
   }
 
   /** A client that a test has left open is harmless until it is used. */
