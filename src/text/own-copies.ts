@@ -18,7 +18,7 @@ export function ownCopiesText(
   place: (directive: Place) => string,
 ): Problem | undefined {
   const ways: Record<keyof OwnCopies, string> = {
-    kept: `in ${place('dbfilename')}.kept: delete that directory, unless you want to undo a flush or a full sync, and set keep-previous-files to no.`,
+    kept: `in ${place('dbfilename')}.kept: delete that directory, unless you want to undo a flush or a full sync, and set keep-previous-files to no, also in the configuration file.`,
     rescue: `in rescue-${place('appenddirname')}-*: move these directories to another disk, because they may have data that no other file has.`,
     backup: `in ${place('backupdirname')}: copy that backup to another disk, and delete it with BACKUP CLEANUP, or by hand after a restart.`,
     temp: "in files named temp-* from before the server's start: delete them.",

@@ -206,6 +206,8 @@ function linkCure(
   all: readonly Reading[],
   failures: readonly Failure[],
 ): string {
+  if (replica.text('master_sync_error')?.includes('No space left on device'))
+    return "Make room on this replica's disk. It then syncs by itself.";
   const state = failures.find(({ address }) => address === master)?.state;
   if (state === 'frozen') return 'The master is frozen. The link returns when the master answers.';
   const reading = all.find(({ address }) => address === master);

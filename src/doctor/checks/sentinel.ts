@@ -19,10 +19,30 @@ const ONE_MEMBER_LEFT =
 
 export const SENTINEL: readonly Check[] = [
   {
+    id: 'monitors-replica',
+    on: 'sentinel',
+    *find({ groups }, all) {
+      for (const group of groups.filter((each) => monitorsReplica(each, all))) {
+        const { master, name } = group;
+        const replica = readingOf(master, all)!;
+        const monitor = `${name} ${replica.text('master_host')} ${replica.text('master_port')} ${master['quorum']}`;
+        yield found(
+          'critical',
+          [
+            `The server that Sentinels monitor as the master of ${name} is a replica.`,
+            `Send each Sentinel \`SENTINEL REMOVE ${name}\`, and then \`SENTINEL MONITOR ${monitor}\`. Then repeat its settings with SENTINEL SET, including any auth-pass.`,
+          ],
+          { name },
+          addressOf(master),
+        );
+      }
+    },
+  },
+  {
     id: 'cut-off',
     on: 'sentinel',
     *find({ groups }, all) {
-      for (const group of groups) {
+      for (const group of groups.filter((each) => !monitorsReplica(each, all))) {
         const { master, name, sentinels } = group;
         const missed = nodesOf(group).filter(
           (seen) => isSdown(seen) && !isDownForAll(seen, name, all) && !asksForFailover(seen, all),
@@ -158,9 +178,20 @@ function asksForFailover(seen: Fields, all: readonly Reading[]): boolean {
   return isRefusing(seen) && readingOf(seen, all)?.text('group_term') === '0';
 }
 
+/**
+ * A Sentinel soon regards such a master as down. If it knows replicas, as during a failover, it repairs that by itself.
+ */
+function monitorsReplica({ master, replicas }: Group, all: readonly Reading[]): boolean {
+  const isReplica =
+    master['role-reported'] === 'slave' && readingOf(master, all)?.role === 'replica';
+  return isReplica && replicas.length === 0;
+}
+
 /** A Sentinel that is cut off from a master learns nothing new of that master's replicas and Sentinels. */
 function trustedGroups({ groups }: Reading, all: readonly Reading[]): Group[] {
-  return groups.filter(({ master, name }) => !isSdown(master) || isDownForAll(master, name, all));
+  return groups
+    .filter((group) => !monitorsReplica(group, all))
+    .filter(({ master, name }) => !isSdown(master) || isDownForAll(master, name, all));
 }
 
 function promotable({ name, replicas }: Group, all: readonly Reading[]): Fields[] {

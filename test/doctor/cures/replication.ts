@@ -238,6 +238,22 @@ export const SENTINEL: readonly Case[] = [
     },
   },
   {
+    finding: 'critical monitors-replica',
+    about: "the Sentinels were given the replica's address",
+    deployment: withSentinels,
+    async cause(scene) {
+      await sendToSentinels(scene, 'SENTINEL REMOVE m');
+      await sendToSentinels(scene, `SENTINEL MONITOR m 127.0.0.1 ${scene.replica.port} 2`);
+      for (const each of scene.sentinels)
+        await each.until('SENTINEL MASTER m', 'role-reported slave');
+    },
+    async follow(cure, { sentinels }) {
+      expect(cure.others.map(({ id }) => id)).not.toContain('no-replica');
+      await cure.send('SENTINEL REMOVE', {}, sentinels);
+      await cure.send('SENTINEL MONITOR', {}, sentinels);
+    },
+  },
+  {
     finding: 'warning few-sentinels',
     about: 'two of three no longer monitor the master',
     deployment: withSentinels,
