@@ -114,6 +114,20 @@ describe.skipIf(lacks(ROOT_NAMESPACES))('a server on a mounted volume', () => {
       await server.logs(/AOF health is 'ok' again/);
     });
 
+    test('is told by the doctor to make room if a full sync does not fit, and then syncs', async () => {
+      const { dir, forceFullSync, info, isSynced, run, server } = await replicate('10m');
+      await expect.poll(info).toMatch(/aof_enabled:1.*aof_rewrite_in_progress:0/);
+      run(`cat /dev/zero > ${dir}/filler 2> /dev/null || true`);
+      forceFullSync();
+      await expect.poll(info).toContain('master_sync_error');
+      const doctor = [process.execPath, distFile('main.js'), 'doctor', '-s', server.socket].join(
+        ' ',
+      );
+      expect(String(run(`${doctor} --single || true`))).toMatch(/replica-down.*Make\s+room/s);
+      run(`rm ${dir}/filler`);
+      await expect.poll(isSynced, { timeout: 60_000 }).toBe(true);
+    });
+
     test('forgets a failed rewrite when a full sync gives it a new base file', async () => {
       const { client, dir, forceFullSync, info, run, server } = await replicate('10m');
       run(`head -c 5000000 /dev/zero > ${dir}/filler`);
