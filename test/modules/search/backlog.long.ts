@@ -3,7 +3,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { MemoryMeter } from '../../../src/datastructs/memory/memory-meter.js';
 import { Backlog } from '../../../src/modules/search/indexing/backlog.js';
 import { Opened } from '../../support/opened.js';
-import { ask, run } from '../../support/resp-client.js';
+import { ask, run, showReply } from '../../support/resp-client.js';
 
 const opened = new Opened();
 
@@ -39,6 +39,23 @@ test('the backlog is bounded in a script, a transaction, a replica and an AOF lo
   expect(spy.mock.calls.length).toBeGreaterThanOrEqual(3 * 800);
   // 1 MB holds about 100 of these documents.
   expect(longest).toBeLessThan(150);
+});
+
+test("a writer at full speed advances the scan after an AOF's load", async () => {
+  const options = { dir: opened.folder(), appendonly: true, 'enable-debug-command': 'yes' };
+  const client = await opened.client(await opened.server(options));
+  const write = (prefix: string, count: number) => {
+    const script = `for i = 1, ${count} do redis.call('HSET', '${prefix}' .. i, 'n', i, 'pad', ARGV[1]) end`;
+    return ['EVAL', script, 0, 'x'.repeat(500)];
+  };
+  await client.pipeline([['FT.CREATE', 'i', 'SCHEMA', 'n', 'NUMERIC'], write('old', 20_000)]);
+  const replies = await client.pipeline([
+    ['DEBUG', 'LOADAOF'],
+    write('new', 40_000),
+    ['FT.INFO', 'i'],
+  ]);
+  expect(showReply(replies[2].reply)).toContain('"indexing" :0');
+  expect(await ask(client, 'FT.SEARCH i * LIMIT 0 0')).toContain('60000');
 });
 
 test('the backlog holds fewer keys when they are slow to index', () => {

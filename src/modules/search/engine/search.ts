@@ -81,6 +81,11 @@ interface DisabledIndex {
 }
 
 const EXPIRED_AT_ONCE = 1000;
+/**
+ * A writer at full speed also advances the scan that completes an AOF's load, or the keyspace could outgrow it. Other
+ * scans do not slow writers, because a replica would then fall behind after each full sync.
+ */
+const SCAN_STEPS_PER_KEY = 4;
 
 export class Search implements KeyspaceObserver {
   readonly indexes = new Map<string, SearchIndex>();
@@ -217,9 +222,14 @@ export class Search implements KeyspaceObserver {
 
   /** Indexes queued keys until the backlog is within its limits, or the time is over. */
   reduceBacklog(micros: number): void {
-    const { clock } = this.parts;
+    const { clock, isLoading } = this.parts;
     const end = clock.micros() + micros;
-    while (this.backlog.isFull && this.indexNoted()) if (clock.micros() > end) break;
+    const scanning = isLoading() ? [] : [...this.unfinished].filter(({ scan }) => scan?.isForAof);
+    while (this.backlog.isFull && this.indexNoted()) {
+      for (const index of scanning)
+        for (let i = 0; i < SCAN_STEPS_PER_KEY; i++) this.scanSome(index);
+      if (clock.micros() > end) break;
+    }
     this.accountIndexing();
   }
 
