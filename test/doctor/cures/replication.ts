@@ -144,6 +144,8 @@ export const REPLICATION: readonly Case[] = [
       const { master, replica } = scene;
       await restart(replica, (file) => file + LACKS_LPUSH);
       await scene.whilePaused(() => scene.expectLinked());
+      // From the master, the doctor does not visit a replica that waits for a full sync.
+      scene.target = replica;
       // A full sync would repair a respd replica before the doctor looks.
       await master.text('CONFIG SET repl-diskless-sync yes repl-diskless-sync-delay 3600');
       await master.text('LPUSH list a');
