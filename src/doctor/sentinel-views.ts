@@ -23,6 +23,11 @@ export function isRefusing(seen: Fields): boolean {
   return replyMs < RECENT_MS && replyMs < Number(seen['last-ok-ping-reply']);
 }
 
+/** A master that calls itself a replica counts as down after a while, although it answers that Sentinel. */
+export function isAnsweringReplica(seen: Fields): boolean {
+  return seen['role-reported'] === 'slave' && Number(seen['last-ok-ping-reply']) < RECENT_MS;
+}
+
 /** Whether a node that one Sentinel regards as down has since answered another Sentinel, or the doctor. */
 export function answersOthers(seen: Fields, name: string, all: readonly Reading[]): boolean {
   const reading = readingOf(seen, all);

@@ -5,7 +5,7 @@
 import type { Address } from '../../cluster/nodes-table.js';
 import { hasSlots, type Member, nodeProblem } from '../../cluster/problems.js';
 import { type Fields, type Reading, Unread } from '../../doctor/reading.js';
-import { isDownForAll, isRefusing } from '../../doctor/sentinel-views.js';
+import { isAnsweringReplica, isDownForAll, isRefusing } from '../../doctor/sentinel-views.js';
 
 export interface Neighbor extends Address {
   /** Its cluster, run or replication ID. Behind NAT or a tunnel, another server may have its address. */
@@ -52,7 +52,9 @@ function ofCluster({ members, suspects }: Reading, all: readonly Reading[]): Nei
 function ofSentinel({ groups }: Reading, all: readonly Reading[]): Neighbor[] {
   return groups.flatMap(({ master, name, replicas, sentinels }) => {
     const answering = (nodes: readonly Fields[]) =>
-      nodes.filter((seen) => !isDownForAll(seen, name, all) || isRefusing(seen));
+      nodes.filter(
+        (seen) => !isDownForAll(seen, name, all) || isRefusing(seen) || isAnsweringReplica(seen),
+      );
     return [
       ...answering([master]).map((one) => neighbor(one, one['runid'], 'master')),
       ...answering(replicas).map((one) => neighbor(one, one['runid'], 'other')),

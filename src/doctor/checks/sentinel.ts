@@ -5,6 +5,7 @@ import type { Fields, Group, Reading } from '../reading.js';
 import {
   addressOf,
   hasLeft,
+  isAnsweringReplica,
   isDownForAll,
   isRefusing,
   isSdown,
@@ -178,12 +179,9 @@ function asksForFailover(seen: Fields, all: readonly Reading[]): boolean {
   return isRefusing(seen) && readingOf(seen, all)?.text('group_term') === '0';
 }
 
-/**
- * A Sentinel soon regards such a master as down. If it knows replicas, as during a failover, it repairs that by itself.
- */
+/** A Sentinel that knows replicas of such a master, as during a failover, repairs this by itself. */
 function monitorsReplica({ master, replicas }: Group, all: readonly Reading[]): boolean {
-  const isReplica =
-    master['role-reported'] === 'slave' && readingOf(master, all)?.role === 'replica';
+  const isReplica = isAnsweringReplica(master) && readingOf(master, all)?.role === 'replica';
   return isReplica && replicas.length === 0;
 }
 

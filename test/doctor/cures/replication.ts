@@ -2,6 +2,7 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { signal, stop } from '../../scenarios/servers.js';
+import { finding } from '../harness.js';
 import { PUBLIC } from './access.js';
 import type { Case, Cure } from './cure.js';
 import { type Scene, withSentinels } from './scene.js';
@@ -246,11 +247,12 @@ export const SENTINEL: readonly Case[] = [
     async cause(scene) {
       await sendToSentinels(scene, 'SENTINEL REMOVE m');
       await sendToSentinels(scene, `SENTINEL MONITOR m 127.0.0.1 ${scene.replica.port} 2`);
-      for (const each of scene.sentinels)
-        await each.until('SENTINEL MASTER m', 'role-reported slave');
+      await sendToSentinels(scene, 'SENTINEL SET m down-after-milliseconds 2000');
+      await finding(scene.target, 'critical monitors-replica');
+      for (const each of scene.sentinels) await each.until('SENTINEL MASTER m', 's_down');
     },
     async follow(cure, { sentinels }) {
-      expect(cure.others.map(({ id }) => id)).not.toContain('no-replica');
+      expect(cure.others).toEqual([]);
       await cure.send('SENTINEL REMOVE', {}, sentinels);
       await cure.send('SENTINEL MONITOR', {}, sentinels);
     },
