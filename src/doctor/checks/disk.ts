@@ -99,7 +99,7 @@ export const DISK: readonly Check[] = [
       } else if (state === 'missing') {
         const message =
           "No write is being logged, because the AOF's first base file could not be written. A restart would load older data.";
-        const cure = `${REPAIR} The server then writes the AOF by itself. Until then, do not restart it, and do not fail over to it. Sentinels leave it alone only with a replica-priority of 0.`;
+        const cure = `${REPAIR} The server then writes the AOF by itself. Until then, do not restart it, and do not fail over to it. Sentinels leave it alone only with a replica-priority of 0, which you must set back afterwards.`;
         yield found('warning', [message, cure], { state });
       } else if (state !== 'ok')
         yield found('warning', [`The AOF is ${state}.`, REPAIR], { state });

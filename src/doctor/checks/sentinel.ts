@@ -31,7 +31,7 @@ export const SENTINEL: readonly Check[] = [
           'critical',
           [
             `The server that Sentinels monitor as the master of ${name} is a replica.`,
-            `Send each Sentinel \`SENTINEL REMOVE ${name}\`, and then \`SENTINEL MONITOR ${monitor}\`. Then repeat its settings with SENTINEL SET, including any auth-pass.`,
+            `Send each Sentinel \`SENTINEL REMOVE ${name}\`, and then \`SENTINEL MONITOR ${monitor}\`. If that server is a replica too, use its master. A host name needs \`resolve-hostnames yes\`. Then repeat its settings with SENTINEL SET, including any auth-pass.`,
           ],
           { name },
           addressOf(master),
