@@ -14,7 +14,7 @@ import { startForRunner } from './start.js';
 
 export { setVariables } from '../library/environment.js';
 export { testVariables } from '../library/remote/descriptor.js';
-export { hasPasswordWithoutAddress, redirectedVariables } from './vitest-env.js';
+export { applyReplacements, replacementsOf } from './vitest-env.js';
 
 export class GlobalServer {
   private hosted: Hosted | undefined = undefined;

@@ -1,11 +1,12 @@
 /** The values of vitest's `inject`. respd does not depend on vitest, so it cannot import that function. */
 import type { CreateServerOptions } from '../library/own-options.js';
+import type { Replacement } from './vitest-env.js';
 
 export interface Provided {
   /** From the user's configuration. */
   readonly respd?: CreateServerOptions;
-  /** From vitest.ts. A variable without a value is to be deleted. */
-  readonly respdVariables?: readonly (readonly [name: string, value?: string])[];
+  /** From vitest.ts. */
+  readonly respdReplacements?: readonly Replacement[];
 }
 
 /** @returns an empty object outside vitest's workers */

@@ -1,44 +1,94 @@
-/** Which values of vitest's `env` option remain, although respd's variables replace that option's. */
-import { addressOf, DEFAULT_PORT, isLocalHost } from '../library/environment.js';
+/**
+ * Which values of vitest's `env` option give way to respd's. Another server's address and password do. An address that
+ * already leads to respd keeps its credentials and database number.
+ */
+import { readFileSync } from 'node:fs';
+import { URL } from 'node:url';
+import {
+  type Address,
+  addressOf,
+  DEFAULT_PORT,
+  isLocalHost,
+  type Variables,
+  variablesOf,
+} from '../library/environment.js';
+import { clientPorts, type Descriptor } from '../library/remote/descriptor.js';
 import { orNone } from '../platform/or-none.js';
 
 export interface EnvConfig {
   readonly setupFiles?: readonly string[];
-  env?: Record<string, string | undefined>;
+  readonly env?: Variables | undefined;
 }
 
-const NAMES = ['REDIS_URL', 'REDIS_HOST', 'REDIS_PORT', 'REDIS_PASSWORD'];
+/** Without `value`, the variable is deleted. This is no object, because before vitest 4 it is sent as JSON. */
+export type Replacement = readonly [name: string, old: string, value?: string];
+
+/** Where a connection to an address arrives. */
+type Route = 'own' | 'redirected' | 'other';
 
 /**
- * With `respd/redirect`, the default address is respd's own. So it remains, with its database number and password.
- * @param served the configurations of the projects that use the server
- * @returns the names of the variables that remain
+ * @param configs the configurations whose `env` a test of this server can get
+ * @param hasUsers whether the server has ACL users, one of which may have the password in `env`
  */
-export function redirectedVariables(own: EnvConfig, served: readonly EnvConfig[]): string[] {
-  const configs = [own, ...served];
-  const isRedirected = served.every(hasRedirect) && configs.every(hasNoOtherAddress);
-  return isRedirected ? NAMES.filter((name) => isSet(name, configs)) : [];
+export function replacementsOf(
+  configs: readonly EnvConfig[],
+  server: Descriptor,
+  hasUsers: boolean,
+): Replacement[] {
+  const own = variablesOf(server.url);
+  const isRedirected = configs.some(({ setupFiles = [] }) => setupFiles.some(loadsRedirect));
+  const routeOf = (address: Address | undefined): Route => {
+    if (address === undefined || !('host' in address) || !isLocalHost(address.host)) return 'other';
+    if (clientPorts(server).includes(address.port)) return 'own';
+    return isRedirected && address.port === DEFAULT_PORT ? 'redirected' : 'other';
+  };
+  const envs = configs.map(({ env = {} }) => {
+    const { REDIS_URL: url, REDIS_HOST: host, REDIS_PORT: port } = env;
+    const byUrl = url ? routeOf(orNone(() => [addressOf(url)])[0]) : undefined;
+    const byPort = port ? routeOf({ host: host || 'localhost', port: Number(port) }) : undefined;
+    return { env, byUrl, byPort };
+  });
+  const routes = envs.flatMap(({ byUrl, byPort }) => [byUrl ?? [], byPort ?? []].flat());
+  const isOtherServer = routes.length > 0 && routes.every((route) => route === 'other');
+  return envs.flatMap(({ env, byUrl, byPort }) => {
+    const values = { ...own };
+    if (byUrl === 'own') delete values['REDIS_URL'];
+    if (byUrl === 'redirected') values['REDIS_URL'] = withAddress(env['REDIS_URL']!, server.url);
+    if (byPort === 'own') for (const name of ['REDIS_HOST', 'REDIS_PORT']) delete values[name];
+    const isStale = isOtherServer && env['REDIS_PASSWORD'] !== '';
+    if (hasUsers || !(own['REDIS_PASSWORD'] || isStale)) delete values['REDIS_PASSWORD'];
+    return Object.entries(values).flatMap(([name, value]): Replacement[] => {
+      if (env[name] === undefined) return [];
+      return [value === undefined ? [name, String(env[name])] : [name, String(env[name]), value]];
+    });
+  });
 }
 
-/** A password is known to be another server's only if that server's address is there too. */
-export function hasPasswordWithoutAddress(configs: readonly EnvConfig[]): boolean {
-  const hasAddress = isSet('REDIS_URL', configs) || isSet('REDIS_PORT', configs);
-  return isSet('REDIS_PASSWORD', configs) && !hasAddress;
+export function applyReplacements(
+  replacements: readonly Replacement[],
+  env: Record<string, unknown>,
+): void {
+  for (const [name, old, value] of replacements) {
+    if (String(env[name]) !== old) continue;
+    if (value === undefined) delete env[name];
+    else env[name] = value;
+  }
 }
 
-function isSet(name: string, configs: readonly EnvConfig[]): boolean {
-  return configs.some(({ env }) => env?.[name] !== undefined);
-}
-
-function hasRedirect({ setupFiles = [] }: EnvConfig): boolean {
-  return setupFiles.some((path) => /[\\/]dist[\\/]redirect\.cjs$/.test(path));
-}
-
-function hasNoOtherAddress({ env = {} }: EnvConfig): boolean {
-  const { REDIS_URL: url = 'redis://localhost', REDIS_HOST: host = 'localhost' } = env;
-  const { REDIS_PORT: port = DEFAULT_PORT } = env;
-  const [address = { path: url }] = orNone(() => [addressOf(url)]);
-  return [address, { host, port: Number(port) }].every(
-    (each) => 'host' in each && each.port === DEFAULT_PORT && isLocalHost(each.host),
+function loadsRedirect(setupFile: string): boolean {
+  if (/[\\/]dist[\\/]redirect\.cjs$/.test(setupFile)) return true;
+  return orNone(() => [readFileSync(setupFile, 'utf8')]).some((source) =>
+    source.includes('respd/redirect'),
   );
+}
+
+/** The redirect does not reach a test's child processes and threads, so a redirected URL gets the real port too. */
+function withAddress(redirected: string, serverUrl: string): string {
+  if (!('host' in addressOf(serverUrl))) return redirected;
+  const url = new URL(redirected);
+  const { hostname, port } = new URL(serverUrl);
+  url.port = port;
+  // A certificate may be valid for that name only.
+  if (url.hostname !== 'localhost') url.hostname = hostname;
+  return url.href;
 }

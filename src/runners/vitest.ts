@@ -4,15 +4,17 @@
  * have no server of their own.
  */
 import type { CreateServerOptions } from '../library/own-options.js';
+import type { Descriptor } from '../library/remote/descriptor.js';
 import {
   addFirstSetup,
+  applyReplacements,
   FIRST_SETUP,
   GlobalServer,
-  hasPasswordWithoutAddress,
-  redirectedVariables,
+  replacementsOf,
   setVariables,
   testVariables,
 } from './global-server.js';
+import type { Replacement } from './vitest-env.js';
 
 /** The part of vitest's `TestProject` that the setup uses. Before vitest 3, it has only `config` and `provide`. */
 interface Project {
@@ -43,31 +45,38 @@ export async function setup(project: Project = { config: {} }): Promise<() => Pr
   const options = config.provide?.respd;
   const server = new GlobalServer(options, false);
   const served = (project.isRootProject?.() && project.vitest?.projects) || [project];
-  const servedConfigs = served.map((each) => each.config);
-  const configs = [config, project.vitest?.config ?? {}, ...servedConfigs];
-  const redirected = redirectedVariables(config, servedConfigs);
+  const configs = [config, project.vitest?.config ?? {}, ...served.map((each) => each.config)].map(
+    ({ env, setupFiles = [] }) => ({ env: { ...env }, setupFiles }),
+  );
   const hasUsers = (options?.user ?? options?.aclfile) !== undefined;
-  const keepsPassword =
-    hasUsers || config.env?.['REDIS_PASSWORD'] === '' || hasPasswordWithoutAddress(configs);
+  let previous: Descriptor | undefined;
   const prepare = async () => {
-    const variables = testVariables(await server.prepare());
+    const descriptor = await server.prepare();
+    if (descriptor === previous) return;
+    previous = descriptor;
+    const variables = testVariables(descriptor);
+    const replacements = replacementsOf(configs, descriptor, hasUsers);
     setVariables(variables);
-    const entries = Object.entries(variables)
-      .filter(([name]) => !redirected.includes(name))
-      .filter(
-        ([name, value]) => value !== undefined || !(keepsPassword && name === 'REDIS_PASSWORD'),
-      );
     // The setups of all projects share `process.env`, so each project also gets its own copy.
-    config.env = { ...config.env };
-    setVariables(Object.fromEntries(entries), config.env);
-    // Before vitest 4, JSON would turn an undefined value into null.
-    const provided = entries.map(([name, value]) => (value === undefined ? [name] : [name, value]));
-    project.provide?.('respdVariables' as never, provided as never);
+    config.env = {};
+    setVariables(variables, config.env);
+    Object.assign(config.env, configs[0]!.env);
+    applyReplacements(replacements, config.env);
+    if (variables['REDIS_PASSWORD'] === undefined) replacements.push(...otherPasswords(project));
+    project.provide?.('respdReplacements' as never, replacements as never);
   };
   await prepare();
   project.onTestsRerun?.(prepare);
   for (const each of served) watchProject(each);
   return () => server.close();
+}
+
+/** The setup of another project leaves its server's password in `process.env`. */
+function otherPasswords({ config, vitest }: Project): Replacement[] {
+  const passwords = (vitest?.projects ?? []).map((each) => each.config.provide?.respd?.requirepass);
+  return passwords
+    .filter((password) => password !== undefined && password !== config.env?.['REDIS_PASSWORD'])
+    .map((password) => ['REDIS_PASSWORD', String(password)]);
 }
 
 function watchProject({ config, vite }: Pick<Project, 'config' | 'vite'>): void {

@@ -8,6 +8,7 @@ import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { type SpawnedServer, spawnServer } from '../../src/index.js';
+import { freePort } from '../support/ports.js';
 import { folder, ROOT, run, TARBALL, write } from './project.js';
 import { runIn, runTests, writeTest } from './runner-projects.js';
 
@@ -60,14 +61,21 @@ describe("respd's address wins over", () => {
     ['env-jsdom', `${globalSetup}, ${env}, environment: 'jsdom'`],
     ['env-of-project', `${globalSetup}, ${project(env)}`],
     ['env-of-root', `${env}, ${project(globalSetup)}`],
-    ['other-global-setup', `globalSetup: ['respd/vitest', './load.mjs']`],
   ])("vitest's %s", async (name, settings) => {
     writeEnv(`vitest-${name}`);
+    expect(warningsOf(runTests('vitest', name, settings, OWN_SERVER + FLUSHING))).toEqual([]);
+    expect(await developers.keys()).toEqual(['precious']);
+  });
+
+  test('the address that a later global setup loads, whose password remains as in 0.9.0', async () => {
+    writeEnv('vitest-other-global-setup');
     write(
-      `runners/vitest-${name}/load.mjs`,
+      'runners/vitest-other-global-setup/load.mjs',
       "import { config } from 'dotenv';\nexport default () => void config({ override: true, quiet: true });",
     );
-    expect(warningsOf(runTests('vitest', name, settings, OWN_SERVER + FLUSHING))).toEqual([]);
+    const settings = "globalSetup: ['respd/vitest', './load.mjs']";
+    const code = OWN_SERVER.replace('undefined', "'dev-secret'") + FLUSHING;
+    expect(warningsOf(runTests('vitest', 'other-global-setup', settings, code))).toEqual([]);
     expect(await developers.keys()).toEqual(['precious']);
   });
 
@@ -107,20 +115,43 @@ test.each([
   runTests('vitest', 'acl', settings, code);
 });
 
-test('vitest keeps the default address in `env` if it is redirected, and no other', () => {
-  const settings = (url: string) =>
-    `globalSetup: 'respd/vitest', setupFiles: ['respd/redirect'], env: { REDIS_URL: '${url}', REDIS_PASSWORD: 'required' }`;
+describe("an address in vitest's `env` that leads to respd keeps its database and password", () => {
+  const env = (url: string) => `env: { REDIS_URL: '${url}', REDIS_PASSWORD: 'required' }`;
+  const globalSetup = "globalSetup: 'respd/vitest'";
+  const redirected = `setupFiles: ['respd/redirect'], ${env('redis://localhost:6379/1')}`;
+  // A child process has no redirect, so the URL itself must name respd's port.
   const code = `
 test('uses database 1', async () => {
-  const redis = new Redis(process.env.REDIS_URL);
-  await redis.set('a', process.env.REDIS_PASSWORD);
+  const { REDIS_PASSWORD, REDIS_URL } = process.env;
+  deepStrictEqual([REDIS_URL, REDIS_PASSWORD], ['redis://localhost:' + server.port + '/1', 'required']);
+  const redis = new Redis(REDIS_URL);
+  await redis.set('a', '1');
   await redis.quit();
-  deepStrictEqual([await server.keys('*', 1), process.env.REDIS_PASSWORD], [['a'], 'required']);
+  deepStrictEqual(await server.keys('*', 1), ['a']);
 }, 60_000);`;
-  expect(
-    warningsOf(runTests('vitest', 'kept', settings('redis://localhost:6379/1'), code)),
-  ).toEqual([]);
-  runTests('vitest', 'not-kept', settings(developers.url), OWN_SERVER);
+
+  test.each([
+    ['listed', redirected],
+    ['imported', redirected.replace('respd/redirect', './setup.mjs')],
+    [
+      'in-one-project',
+      `projects: [{ test: { name: 'a', globals: true, ${redirected} } }, { test: { name: 'b', include: [] } }]`,
+    ],
+  ])('with a redirect that is %s', (name, settings) => {
+    write(`runners/vitest-${name}/setup.mjs`, "import 'respd/redirect';");
+    expect(warningsOf(runTests('vitest', name, `${globalSetup}, ${settings}`, code))).toEqual([]);
+  });
+
+  test('with a fixed port', async () => {
+    const port = await freePort();
+    const settings = `provide: { respd: { port: ${port} } }, ${env(`redis://localhost:${port}/1`)}`;
+    runTests('vitest', 'fixed-port', `${globalSetup}, ${settings}`, code);
+  });
+
+  test('but not an address that the redirect does not cover', () => {
+    const settings = `${globalSetup}, setupFiles: ['respd/redirect'], ${env(developers.url)}`;
+    runTests('vitest', 'not-kept', settings, OWN_SERVER);
+  });
 });
 
 describe.each(RUNNERS)('under %s', (runner, extension) => {
