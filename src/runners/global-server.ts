@@ -14,7 +14,7 @@ import { startForRunner } from './start.js';
 
 export { setVariables } from '../library/environment.js';
 export { testVariables } from '../library/remote/descriptor.js';
-export { applyReplacements, replacementsOf } from './vitest-env.js';
+export { applyReplacements, changesOf, replacementsOf } from './vitest-env.js';
 
 export class GlobalServer {
   private hosted: Hosted | undefined = undefined;
@@ -39,7 +39,7 @@ export class GlobalServer {
     this.filesVersion = version;
     const layout = { isBesideTests: false, isPerWorker: this.isPerWorker };
     try {
-      this.hosted ??= await startForRunner(this.options, layout);
+      this.hosted ??= await startForRunner(withPortsOf(this.descriptor, this.options), layout);
       this.descriptor = this.hosted.descriptor;
     } catch (error) {
       if (this.descriptor === undefined) throw error;
@@ -61,6 +61,22 @@ export class GlobalServer {
     this.hosted = undefined;
     await hosted?.close();
   }
+}
+
+/** A replacement keeps the ports, because the project's own global setup may have copied the address. */
+function withPortsOf(
+  earlier: Descriptor | undefined,
+  options: CreateServerOptions | undefined,
+): CreateServerOptions | undefined {
+  if (earlier === undefined) return options;
+  const { httpPort, port, tlsPort } = earlier;
+  return {
+    ...options,
+    // Without a plain TCP port, `port` is the TLS port or 0.
+    port: (port !== tlsPort && port) || undefined,
+    ...(tlsPort > 0 && { 'tls-port': tlsPort }),
+    ...(httpPort > 0 && { 'http-port': httpPort }),
+  };
 }
 
 /** The size and time of the data file, and of an RDB file that the server does not write by itself. */

@@ -10,9 +10,8 @@ import {
   DEFAULT_PORT,
   isLocalHost,
   type Variables,
-  variablesOf,
 } from '../library/environment.js';
-import { clientPorts, type Descriptor } from '../library/remote/descriptor.js';
+import { clientPorts, type Descriptor, testVariables } from '../library/remote/descriptor.js';
 import { orNone } from '../platform/or-none.js';
 
 export interface EnvConfig {
@@ -35,12 +34,14 @@ export function replacementsOf(
   server: Descriptor,
   hasUsers: boolean,
 ): Replacement[] {
-  const own = variablesOf(server.url);
+  const own = testVariables(server);
   const isRedirected = configs.some(({ setupFiles = [] }) => setupFiles.some(loadsRedirect));
   const routeOf = (address: Address | undefined): Route => {
     if (address === undefined || !('host' in address) || !isLocalHost(address.host)) return 'other';
     if (clientPorts(server).includes(address.port)) return 'own';
-    return isRedirected && address.port === DEFAULT_PORT ? 'redirected' : 'other';
+    if (!isRedirected || address.port !== DEFAULT_PORT) return 'other';
+    // Only the redirect leads to a server without a TCP port.
+    return own['REDIS_PORT'] === undefined ? 'own' : 'redirected';
   };
   const envs = configs.map(({ env = {} }) => {
     const { REDIS_URL: url, REDIS_HOST: host, REDIS_PORT: port } = env;
@@ -54,14 +55,23 @@ export function replacementsOf(
     const values = { ...own };
     if (byUrl === 'own') delete values['REDIS_URL'];
     if (byUrl === 'redirected') values['REDIS_URL'] = withAddress(env['REDIS_URL']!, server.url);
+    // As in `withAddress`, for a certificate.
+    if (byPort === 'redirected' && env['REDIS_HOST'] === 'localhost') delete values['REDIS_HOST'];
     if (byPort === 'own') for (const name of ['REDIS_HOST', 'REDIS_PORT']) delete values[name];
     const isStale = isOtherServer && env['REDIS_PASSWORD'] !== '';
     if (hasUsers || !(own['REDIS_PASSWORD'] || isStale)) delete values['REDIS_PASSWORD'];
-    return Object.entries(values).flatMap(([name, value]): Replacement[] => {
-      if (env[name] === undefined) return [];
-      return [value === undefined ? [name, String(env[name])] : [name, String(env[name]), value]];
-    });
+    return changesOf(env, values);
   });
+}
+
+/** The replacements for the variables that both have. `before` may have one as undefined, which vitest passes on. */
+export function changesOf(before: Variables, after: Variables): Replacement[] {
+  return Object.entries(after)
+    .filter(([name, value]) => name in before && before[name] !== value)
+    .map(([name, value]) => {
+      const old = String(before[name]);
+      return value === undefined ? [name, old] : [name, old, value];
+    });
 }
 
 export function applyReplacements(
@@ -84,11 +94,10 @@ function loadsRedirect(setupFile: string): boolean {
 
 /** The redirect does not reach a test's child processes and threads, so a redirected URL gets the real port too. */
 function withAddress(redirected: string, serverUrl: string): string {
-  if (!('host' in addressOf(serverUrl))) return redirected;
   const url = new URL(redirected);
   const { hostname, port } = new URL(serverUrl);
   url.port = port;
   // A certificate may be valid for that name only.
-  if (url.hostname !== 'localhost') url.hostname = hostname;
+  if (url.protocol !== 'rediss:' || url.hostname !== 'localhost') url.hostname = hostname;
   return url.href;
 }

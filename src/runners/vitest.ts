@@ -4,10 +4,10 @@
  * have no server of their own.
  */
 import type { CreateServerOptions } from '../library/own-options.js';
-import type { Descriptor } from '../library/remote/descriptor.js';
 import {
   addFirstSetup,
   applyReplacements,
+  changesOf,
   FIRST_SETUP,
   GlobalServer,
   replacementsOf,
@@ -45,28 +45,28 @@ export async function setup(project: Project = { config: {} }): Promise<() => Pr
   const options = config.provide?.respd;
   const server = new GlobalServer(options, false);
   const served = (project.isRootProject?.() && project.vitest?.projects) || [project];
-  const configs = [config, project.vitest?.config ?? {}, ...served.map((each) => each.config)].map(
-    ({ env, setupFiles = [] }) => ({ env: { ...env }, setupFiles }),
-  );
+  const configs = [config, project.vitest?.config ?? {}, ...served.map((each) => each.config)];
   const hasUsers = (options?.user ?? options?.aclfile) !== undefined;
-  let previous: Descriptor | undefined;
-  const prepare = async () => {
-    const descriptor = await server.prepare();
-    if (descriptor === previous) return;
-    previous = descriptor;
-    const variables = testVariables(descriptor);
-    const replacements = replacementsOf(configs, descriptor, hasUsers);
-    setVariables(variables);
-    // The setups of all projects share `process.env`, so each project also gets its own copy.
-    config.env = {};
-    setVariables(variables, config.env);
-    Object.assign(config.env, configs[0]!.env);
-    applyReplacements(replacements, config.env);
-    if (variables['REDIS_PASSWORD'] === undefined) replacements.push(...otherPasswords(project));
-    project.provide?.('respdReplacements' as never, replacements as never);
-  };
-  await prepare();
-  project.onTestsRerun?.(prepare);
+  const descriptor = await server.prepare();
+  const first = testVariables(descriptor);
+  const replacements = replacementsOf(configs, descriptor, hasUsers);
+  setVariables(first);
+  // The setups of all projects share `process.env`, so each project also gets its own copy.
+  const defined = Object.entries(first).filter(([, value]) => value !== undefined);
+  config.env = { ...Object.fromEntries(defined), ...config.env };
+  applyReplacements(replacements, config.env);
+  if (first['REDIS_PASSWORD'] === undefined) replacements.push(...otherPasswords(project));
+  const provide = (all: Replacement[]) =>
+    project.provide?.('respdReplacements' as never, all as never);
+  provide(replacements);
+  let current = first;
+  project.onTestsRerun?.(async () => {
+    const next = testVariables(await server.prepare());
+    for (const env of [process.env, config.env!]) applyReplacements(changesOf(current, next), env);
+    current = next;
+    // The workers of vitest 3 keep starting with the root's first values.
+    provide([...replacements, ...changesOf(first, next)]);
+  });
   for (const each of served) watchProject(each);
   return () => server.close();
 }

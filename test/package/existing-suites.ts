@@ -61,6 +61,8 @@ describe("respd's address wins over", () => {
     ['env-jsdom', `${globalSetup}, ${env}, environment: 'jsdom'`],
     ['env-of-project', `${globalSetup}, ${project(env)}`],
     ['env-of-root', `${env}, ${project(globalSetup)}`],
+    ['env-undefined', `${globalSetup}, env: { REDIS_URL: undefined }`],
+    ['env-of-other-run', `${globalSetup}, env: { RESPD_TEST_SERVER: '{}' }`],
   ])("vitest's %s", async (name, settings) => {
     writeEnv(`vitest-${name}`);
     expect(warningsOf(runTests('vitest', name, settings, OWN_SERVER + FLUSHING))).toEqual([]);
@@ -123,7 +125,7 @@ describe("an address in vitest's `env` that leads to respd keeps its database an
   const code = `
 test('uses database 1', async () => {
   const { REDIS_PASSWORD, REDIS_URL } = process.env;
-  deepStrictEqual([REDIS_URL, REDIS_PASSWORD], ['redis://localhost:' + server.port + '/1', 'required']);
+  deepStrictEqual([REDIS_URL, REDIS_PASSWORD], ['redis://127.0.0.1:' + server.port + '/1', 'required']);
   const redis = new Redis(REDIS_URL);
   await redis.set('a', '1');
   await redis.quit();
@@ -144,7 +146,7 @@ test('uses database 1', async () => {
 
   test('with a fixed port', async () => {
     const port = await freePort();
-    const settings = `provide: { respd: { port: ${port} } }, ${env(`redis://localhost:${port}/1`)}`;
+    const settings = `provide: { respd: { port: ${port} } }, ${env(`redis://127.0.0.1:${port}/1`)}`;
     runTests('vitest', 'fixed-port', `${globalSetup}, ${settings}`, code);
   });
 
@@ -322,10 +324,11 @@ describe.each(RUNNERS)('under %s', (runner, extension) => {
 
   test('watch mode loads a data file again after an edit, and survives a mistake in it', async () => {
     const root = `runners/${runner}-watch`;
-    const options = "{ respd: { dataFile: 'seed.redis' } }";
+    // One runner has a plain port, and the other only a TLS port.
+    const options = `{ respd: { dataFile: 'seed.redis', tls: ${runner === 'jest'} } }`;
     const settings = `${globalSetup}, ${runner === 'jest' ? 'testEnvironmentOptions' : 'provide'}: ${options}`;
     const code = (n: number) =>
-      `\ntest('a', async () => console.log('run ${n} has', await server.call('GET', 'plan').catch(() => 'none')));`;
+      `\ntest('a', async () => console.log('run ${n} has', await server.call('GET', 'plan').catch(() => 'none'), 'at', process.env.REDIS_URL));`;
     write(`${root}/seed.redis`, 'SET plan old');
     runTests(runner, 'watch', settings, code(1));
     const child = spawn(
@@ -348,8 +351,8 @@ describe.each(RUNNERS)('under %s', (runner, extension) => {
     expect(output).toMatch(/RESPD_RELOAD_FAILED.*seed.redis:1: SETT/);
     write(`${root}/seed.redis`, 'SET plan new');
     writeTest(`${runner}-watch/a.test.${extension}`, code(3));
-    await expect.poll(() => output).toMatch(/run 3 has \w+/);
-    expect(output).toContain('run 3 has new');
+    await expect.poll(() => output).toMatch(/run 3 has \w+ at \S+\s/);
+    expect(output).toContain(`run 3 has new at ${/run 1 has old at (\S+)/.exec(output)![1]}`);
   });
 });
 
