@@ -47,7 +47,7 @@ function adding(key, first) {
 function plainLoop(samples, aggregator, bucketMs) {
   const pieces = [];
   let text = '';
-  for (let i = 0; i < samples.length; ) {
+  for (let i = 0; i < samples.length;) {
     const start = samples[i];
     const first = i;
     let sum = 0;

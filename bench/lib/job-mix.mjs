@@ -46,7 +46,7 @@ export async function runJobMix(name, command) {
       worker.removeAllListeners('completed').removeAllListeners('error');
       worker.on('completed', () => --left === 0 && resolve(undefined)).on('error', reject);
     });
-    for (let n = 0; n < JOBS_PER_ROUND; )
+    for (let n = 0; n < JOBS_PER_ROUND;)
       await Promise.all(
         Array.from({ length: AT_ONCE }, () =>
           queue.add('welcome', { user: n, text: TEXT }, optionsOf(n++)),

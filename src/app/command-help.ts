@@ -84,7 +84,7 @@ interface Position {
 
 function positionOf({ given, spec }: Found): Position {
   let position: Position = { current: undefined, missing: [], left: argumentsOf(spec) };
-  for (let at = 0; at < given.length && !position.current?.multiple; ) {
+  for (let at = 0; at < given.length && !position.current?.multiple;) {
     const { left } = position;
     const word = given[at]!.toUpperCase();
     const needed = left.findIndex((arg) => !arg.optional || tokensOf(arg).length === 0);

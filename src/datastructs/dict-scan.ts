@@ -61,7 +61,7 @@ function scanExpansion(
 
 /** Follows the first `count` CHAINS one entry per round, so that their cache misses overlap. */
 function collect(dict: Dict, count: number, found: number[]): void {
-  for (let left = count; left > 0; ) {
+  for (let left = count; left > 0;) {
     if (dict.size >= PREFETCH_SIZE) prefetchKeys(dict, CHAINS, left);
     let kept = 0;
     for (let i = 0; i < left; i++) {

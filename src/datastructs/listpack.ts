@@ -632,7 +632,7 @@ function findShort(
 ): number {
   const code = 0x80 | len;
   const last = bytes[off + len - 1]!;
-  for (let at = from; ; ) {
+  for (let at = from; ;) {
     const b = buf[at]!;
     if (b === code) {
       if (buf[at + len] === last && sameBytes(buf, at + 1, bytes, off, len - 1)) return at;

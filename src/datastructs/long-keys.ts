@@ -74,7 +74,7 @@ export class LongKeys {
     leaf: LongKey | undefined;
   } {
     let parent: Branch | undefined;
-    for (let branch = this.root; ; ) {
+    for (let branch = this.root; ;) {
       const child = branch.get(text);
       if (!(child instanceof Branch)) return { parent, branch, leaf: child };
       parent = branch;
@@ -86,7 +86,7 @@ export class LongKeys {
 /** The first position at which two strings of one length differ. V8 compares slices natively. */
 function difference(a: string, b: string): number {
   let from = 0;
-  for (let end = a.length; end - from > 1; ) {
+  for (let end = a.length; end - from > 1;) {
     const middle = (from + end) >>> 1;
     if (a.slice(from, middle) === b.slice(from, middle)) from = middle;
     else end = middle;

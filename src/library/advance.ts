@@ -48,7 +48,7 @@ export function advance(server: Server, clock: MovableClock, ms: number): void {
 /** Moves the clock without running the cron. Stops wherever keys expire, but at most once per cron period. */
 export function skip(server: Server, clock: MovableClock, ms: number): void {
   const periodMs = Math.ceil(1000 / server.config.values.hz);
-  for (let leftMs = ms; leftMs > 0; ) {
+  for (let leftMs = ms; leftMs > 0;) {
     const untilExpiryMs = expire(server) + 1 - clock.now();
     const stepMs = Math.min(Math.max(untilExpiryMs, periodMs), leftMs);
     clock.skip(stepMs);

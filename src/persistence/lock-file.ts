@@ -203,7 +203,7 @@ export class LockFile {
 
   private write(text: string, position: number): void {
     const bytes = Buffer.from(text, 'latin1');
-    for (let at = 0; at < bytes.length; )
+    for (let at = 0; at < bytes.length;)
       at += this.parts.disk.writeAt(this.opened.fd, bytes, at, bytes.length - at, position + at);
   }
 }

@@ -199,7 +199,7 @@ function writeLiterals(
   if (count === 0) return at;
   if (at + count + (((count + MAX_LITERAL - 1) / MAX_LITERAL) | 0) > limit) return 0;
   let out = at;
-  for (let i = from; i < to; ) {
+  for (let i = from; i < to;) {
     const n = Math.min(MAX_LITERAL, to - i);
     dst[out++] = n - 1;
     for (let k = 0; k < n; k++) dst[out + k] = src[i + k]!;

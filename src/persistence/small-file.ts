@@ -79,7 +79,7 @@ async function fillLater(disk: Disk, fd: number, bytes: Uint8Array): Promise<voi
 }
 
 export function writeAll(disk: Disk, fd: number, bytes: Uint8Array, position = 0): void {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     at += disk.writeAt(fd, bytes, at, bytes.length - at, position + at);
   }
 }

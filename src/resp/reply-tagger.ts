@@ -46,7 +46,7 @@ export class ReplyTagger {
    */
   tag(bytes: Buffer): Buffer {
     const pieces: Buffer[] = [];
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const isString = this.stringBytes > 0;
       const end = isString
         ? at + this.stringBytes

@@ -419,7 +419,7 @@ export class ReplyWriter {
   }
 
   private rawLong(src: Uint8Array, from: number, end: number): void {
-    for (let at = from; at < end && !this.isDropped; ) {
+    for (let at = from; at < end && !this.isDropped;) {
       this.ensure(1);
       const n = Math.min(end - at, this.buf.length - this.pos);
       this.buf.set(new Uint8Array(src.buffer, src.byteOffset + at, n), this.pos);

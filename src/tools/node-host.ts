@@ -12,7 +12,7 @@ const STDERR = 2;
 /** @param text latin1: one character per byte */
 function printTo(fd: number, text: string): void {
   const bytes = Buffer.from(text, 'latin1');
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     try {
       at += writeSync(fd, bytes, at);
     } catch (error) {

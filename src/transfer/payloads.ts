@@ -49,7 +49,7 @@ export class PayloadConverter {
     return this.withValue(payload, (db, e) => {
       const fields: Field[] = [];
       const hash = new HashFields().open(db, e);
-      for (hash.rewind(); hash.next(); ) {
+      for (hash.rewind(); hash.next();) {
         fields.push({
           name: Buffer.copyBytesFrom(hash.field, hash.fieldOff, hash.fieldLen),
           value: Buffer.copyBytesFrom(hash.value, hash.valueOff, hash.valueLen),

@@ -153,7 +153,8 @@
     unit/cluster/slot-stats:
       - CLUSTER SLOT-STATS reset upon atomic slot migration
 
-- reason: Slot statistics measure time, blocking commands, cross-slot scripts and inline requests differently. See
+- reason:
+    Slot statistics measure time, blocking commands, cross-slot scripts and inline requests differently. See
     docs/cluster.md.
   suite: 8.8
   tests:
@@ -351,7 +352,8 @@
       - line 768
       - line 828
 
-- reason: These tests control Redis's protocol for atomic slot migration with DEBUG commands. respd has a protocol of its
+- reason:
+    These tests control Redis's protocol for atomic slot migration with DEBUG commands. respd has a protocol of its
     own.
   suite: 8.8
   mode: skip
@@ -383,7 +385,8 @@
       - Destination node main channel basic error-handling tests
       - Source node main channel basic error-handling tests
 
-- reason: These tests build on the skipped ones. They find slots on the wrong node, or a client that an earlier error has
+- reason:
+    These tests build on the skipped ones. They find slots on the wrong node, or a client that an earlier error has
     left with unread replies.
   suite: 8.8
   tests:

@@ -218,7 +218,7 @@ function layoutOf(file: Buffer): { ends: Set<number>; isContent: Uint8Array } {
     const end = file.indexOf('\r\n', at);
     return [Number(file.toString('latin1', at + 1, end)), end + 2];
   };
-  for (let at = 0; at < file.length; ) {
+  for (let at = 0; at < file.length;) {
     let count: number;
     [count, at] = lineAt(at);
     for (; count > 0; count--) {

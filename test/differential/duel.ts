@@ -125,7 +125,7 @@ export class Duel {
     steps: readonly Step[],
     onExchange: (exchange: Exchange, index: number, resp: 2 | 3) => void = () => {},
   ): Promise<void> {
-    for (let from = 0; from < steps.length; ) {
+    for (let from = 0; from < steps.length;) {
       const to = this.endOfWrite(steps, from);
       const { connection: number } = steps[from]!;
       const connection = this.connections[number]!;

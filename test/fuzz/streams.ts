@@ -106,7 +106,7 @@ function mutateOnce(random: Random, stream: Buffer): Buffer {
 export function cut(random: Random, bytes: Buffer): Buffer[] {
   const longest = [bytes.length, 1000, 100, 10][random.below(4)]!;
   const chunks: Buffer[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = Math.min(bytes.length, at + random.between(1, Math.max(1, longest)));
     chunks.push(bytes.subarray(at, end));
     at = end;

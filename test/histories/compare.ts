@@ -81,7 +81,7 @@ export async function findFault(
 export async function reduce(found: Fault, earlier: Programs): Promise<Fault> {
   let fault = found;
   for (const length of [16, 4, 1]) {
-    for (let from = 0; from + length < fault.steps.length; ) {
+    for (let from = 0; from + length < fault.steps.length;) {
       const shorter = await findFault(fault.steps.toSpliced(from, length), earlier);
       if (shorter?.kind === fault.kind) fault = shorter;
       else from += length;

@@ -44,9 +44,9 @@ type Fails = (faults: readonly Fault[]) => Promise<boolean>;
 
 async function fewer(all: readonly Fault[], fails: Fails): Promise<readonly Fault[]> {
   let faults = all;
-  for (let size = Math.ceil(all.length / 2); faults.length > 0; ) {
+  for (let size = Math.ceil(all.length / 2); faults.length > 0;) {
     const before = faults.length;
-    for (let at = 0; at < faults.length; ) {
+    for (let at = 0; at < faults.length;) {
       const rest = [...faults.slice(0, at), ...faults.slice(at + size)];
       if (await fails(rest)) faults = rest;
       else at += size;

@@ -18,7 +18,7 @@ export function keyspaceFacts(keyspace: Keyspace): string[] {
       if (kind === Kind.Stream) more.push(payloads.write(db, e, false).toString('hex'));
       if (kind >= Kind.HashListpackEx) {
         fields.open(db, e);
-        for (fields.rewind(); fields.next(); ) {
+        for (fields.rewind(); fields.next();) {
           const name = fields.field.subarray(fields.fieldOff, fields.fieldOff + fields.fieldLen);
           if (fields.expiresAt !== 0)
             more.push(`${Buffer.from(name).toString('latin1')}:${fields.expiresAt}`);

@@ -218,7 +218,7 @@ test('a replica answers pipelines while a full sync replaces its data (Redis 148
     'SET k old',
     `REPLICAOF 127.0.0.1 ${master.port}`,
   ]);
-  for (let last = ''; !last.includes('new'); ) {
+  for (let last = ''; !last.includes('new');) {
     const replies = await replica.pipeline(Array(16).fill(['GET', 'k']));
     last = replies.at(-1)!.raw.toString();
     expect(last).toMatch(/old|new|^-LOADING/);

@@ -407,7 +407,7 @@ function clientAddressField(
 function readGroups(buf: Buffer, begin: number, end: number): OpenSlots[] | undefined {
   const groups: OpenSlots[] = [];
   let capacity = 2 * SLOT_COUNT;
-  for (let at = begin; at + GROUP_HEAD <= end; ) {
+  for (let at = begin; at + GROUP_HEAD <= end;) {
     const partner = text(buf, at, ID_LENGTH);
     const isMigrating = buf.readUInt16BE(at + ID_LENGTH) === 1;
     const length = buf.readUInt16BE(at + ID_LENGTH + 2);

@@ -198,12 +198,7 @@ export interface ModulePacket extends Headed {
 }
 
 export type Packet =
-  | PingPacket
-  | FailPacket
-  | PublishPacket
-  | PlainPacket
-  | UpdatePacket
-  | ModulePacket;
+  PingPacket | FailPacket | PublishPacket | PlainPacket | UpdatePacket | ModulePacket;
 
 export type PacketType = Packet['type'];
 

@@ -71,7 +71,7 @@ export function* writeReply(
 ): Work {
   const batches: Buffer[] = [];
   let bytes = 0;
-  for (let at = 0, count = FIRST_BATCH_ITEMS; at === 0 || at < items.length; ) {
+  for (let at = 0, count = FIRST_BATCH_ITEMS; at === 0 || at < items.length;) {
     if (at > 0) yield;
     const slice = items.slice(at, at + count);
     const batch = encode(at === 0 ? [report, ...slice] : slice, version);

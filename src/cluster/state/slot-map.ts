@@ -16,7 +16,7 @@ export function isSameMap(a: Uint8Array, b: Uint8Array): boolean {
 /** The set bits of a bitmap, as ranges. */
 export function slotRanges(map: Uint8Array): SlotRange[] {
   const ranges: SlotRange[] = [];
-  for (let from = 0; from < SLOT_COUNT; ) {
+  for (let from = 0; from < SLOT_COUNT;) {
     const end = runEnd(map, from, SLOT_COUNT);
     if (hasSlot(map, from)) ranges.push({ from, to: end - 1 });
     from = end;

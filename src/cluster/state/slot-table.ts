@@ -57,7 +57,7 @@ export class SlotTable {
   holdings(ranges: readonly SlotRange[]): Holding[] {
     const found: Holding[] = [];
     for (const { from, to } of ranges) {
-      for (let at = from; at <= to; ) {
+      for (let at = from; at <= to;) {
         const holding = this.holdingAt(at, to);
         found.push(holding);
         at = holding.to + 1;

@@ -115,7 +115,7 @@ export class PosixParser {
   }
 
   private repeated(atom: Regex): Regex {
-    for (let item = atom; ; ) {
+    for (let item = atom; ;) {
       const operator = this.take(/[*+?{]/y)?.[0];
       if (operator === undefined) return item;
       const [min, max] =

@@ -97,7 +97,7 @@ function parseAsRedis8(call: Call, from: number, syntax: FieldSyntax): FieldRequ
   let atMs = 0;
   let first = 0;
   let end = 0;
-  for (const cursor = new ArgCursor(args, from); cursor.hasNext; ) {
+  for (const cursor = new ArgCursor(args, from); cursor.hasNext;) {
     if (cursor.take(list.keyword)) {
       if (first !== 0) throw list.repeated;
       if (!takesTime && cursor.at + 2 > args.count) throw list.empty;

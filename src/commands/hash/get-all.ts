@@ -43,7 +43,7 @@ export const hgetall: CommandSpec = {
       replyElements(reply, pairs, pairs.first(), pairs.count, 1);
       return;
     }
-    for (FIELDS.rewind(); FIELDS.next(); ) {
+    for (FIELDS.rewind(); FIELDS.next();) {
       if (FIELDS.isExpired(expiryNow)) continue;
       replyField(call);
       replyValue(call);
@@ -86,7 +86,7 @@ function replyColumn(call: Call, column: number): void {
     replyElements(reply, packed, packed.seek(expired * stride + column), live, stride);
     return;
   }
-  for (FIELDS.rewind(); FIELDS.next(); ) {
+  for (FIELDS.rewind(); FIELDS.next();) {
     if (FIELDS.isExpired(expiryNow)) continue;
     if (column === FIELD_COLUMN) replyField(call);
     else replyValue(call);

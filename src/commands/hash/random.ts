@@ -124,7 +124,7 @@ function select(call: Call, count: number, withValues: boolean): void {
 function allPlaces(): Int32Array {
   const places = new Int32Array(FIELDS.count);
   let n = 0;
-  for (FIELDS.rewind(); FIELDS.next(); ) places[n++] = FIELDS.place;
+  for (FIELDS.rewind(); FIELDS.next();) places[n++] = FIELDS.place;
   return places;
 }
 

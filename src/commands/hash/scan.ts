@@ -57,7 +57,7 @@ export const hscan: CommandSpec = {
       }
     } else {
       cursor = 0;
-      for (FIELDS.rewind(); FIELDS.next(); ) if (isWanted(call, options)) found.push(FIELDS.place);
+      for (FIELDS.rewind(); FIELDS.next();) if (isWanted(call, options)) found.push(FIELDS.place);
     }
     replyFound(call, cursor, found, options);
   },

@@ -55,7 +55,7 @@ function propagateHash(call: Call, e: number, expiry: bigint): void {
   const hash = new HashFields().open(call.db, e);
   const pairs: Uint8Array[] = [];
   const expiries: Request[] = [];
-  for (hash.rewind(); hash.next(); ) {
+  for (hash.rewind(); hash.next();) {
     const field = Buffer.from(hash.field.subarray(hash.fieldOff, hash.fieldOff + hash.fieldLen));
     const value = Buffer.from(hash.value.subarray(hash.valueOff, hash.valueOff + hash.valueLen));
     pairs.push(field, value);

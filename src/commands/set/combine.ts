@@ -105,7 +105,7 @@ function difference(call: Call, sources: Sources): FreeSet {
   if (Math.floor((first.size * sources.named) / 2) <= sources.members) {
     const others = sets.slice(1).sort((a, b) => b.size - a.size);
     result.expectAdds(first.size);
-    for (first.rewind(); first.next(); ) {
+    for (first.rewind(); first.next();) {
       if (!isInAny(others, first)) result.add(first.buf, first.off, first.len, first.hash);
     }
     return result;
@@ -126,11 +126,11 @@ function isWithoutRepeats(set: Source): boolean {
 
 function addAll(result: FreeSet, set: StoredSet): void {
   result.expectAdds(result.size + set.size);
-  for (set.rewind(); set.next(); ) result.add(set.buf, set.off, set.len, set.hash);
+  for (set.rewind(); set.next();) result.add(set.buf, set.off, set.len, set.hash);
 }
 
 function removeAll(result: FreeSet, set: StoredSet): void {
-  for (set.rewind(); set.next(); ) result.remove(set.buf, set.off, set.len, set.hash);
+  for (set.rewind(); set.next();) result.remove(set.buf, set.off, set.len, set.hash);
 }
 
 /** Whether the current member of `of` is in any of the sets. */
@@ -141,6 +141,6 @@ export function isInAny(sets: readonly Source[], of: StoredSet): boolean {
 
 function replyAndDispose({ reply }: Call, result: FreeSet): void {
   reply.set(result.size);
-  for (result.rewind(); result.next(); ) reply.bulk(result.buf, result.off, result.len);
+  for (result.rewind(); result.next();) reply.bulk(result.buf, result.off, result.len);
   result.dispose();
 }

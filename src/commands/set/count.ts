@@ -92,14 +92,14 @@ function parseLimit({ args }: Call, from: number, flag?: string): number {
 function countCommon(sets: readonly Source[], limit: number): number {
   const smallest = sets[0]!.open();
   let count = 0;
-  for (smallest.rewind(); count < limit && smallest.next(); )
+  for (smallest.rewind(); count < limit && smallest.next();)
     if (isInOthers(sets, smallest)) count++;
   return count;
 }
 
 function countOwn(set: StoredSet, others: readonly Source[], limit: number): number {
   let count = 0;
-  for (set.rewind(); count < limit && set.next(); ) if (!isInAny(others, set)) count++;
+  for (set.rewind(); count < limit && set.next();) if (!isInAny(others, set)) count++;
   return count;
 }
 
@@ -111,7 +111,7 @@ function countUnion({ db }: Call, sets: Source[], limit: number): number {
   for (const source of sets) {
     const set = source.open();
     added.expectAdds(set.size);
-    for (set.rewind(); biggest.size + added.size < limit && set.next(); ) {
+    for (set.rewind(); biggest.size + added.size < limit && set.next();) {
       if (!biggest.hasCurrent(set)) added.add(set.buf, set.off, set.len, set.hash);
     }
   }

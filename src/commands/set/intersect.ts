@@ -38,7 +38,7 @@ export const sinter: CommandSpec = {
     const smallest = sets[0]!.open();
     const begun = reply.beginDeferred();
     let count = 0;
-    for (smallest.rewind(); smallest.next(); ) {
+    for (smallest.rewind(); smallest.next();) {
       if (!isInOthers(sets, smallest)) continue;
       reply.bulk(smallest.buf, smallest.off, smallest.len);
       count++;
@@ -88,7 +88,7 @@ function intersection(call: Call, sets: readonly Source[]): FreeSet {
   const result = new FreeSet(call.db, kind);
   result.expectAdds(smallest.size);
   let onlyIntegers = true;
-  for (smallest.rewind(); smallest.next(); ) {
+  for (smallest.rewind(); smallest.next();) {
     if (!isInOthers(sets, smallest)) continue;
     const { buf, off, len, hash } = smallest;
     onlyIntegers &&= isInt64(buf, off, len);

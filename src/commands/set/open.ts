@@ -105,5 +105,5 @@ export function replyMembers(call: Call, set: StoredSet): void {
   const { reply } = call;
   reply.set(set.size);
   if (set.isListpack) replyElements(reply, set.listpack, set.listpack.first(), set.size, 1);
-  else for (set.rewind(); set.next(); ) reply.bulk(set.buf, set.off, set.len);
+  else for (set.rewind(); set.next();) reply.bulk(set.buf, set.off, set.len);
 }

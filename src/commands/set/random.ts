@@ -137,7 +137,7 @@ function keepSome(call: Call, set: KeySet, count: number, gone: Uint8Array[]): v
     kept.add(set.buf, set.off, set.len, set.hash);
     set.removeCurrent();
   }
-  for (set.rewind(); set.next(); ) hand(call, set, gone);
+  for (set.rewind(); set.next();) hand(call, set, gone);
   set.replaceBy(kept);
 }
 
@@ -199,7 +199,7 @@ function replyRandom(call: Call, set: StoredSet, count: number): void {
     drawEach(call, set, Math.abs(count));
   } else if (count >= size) {
     reply.array(size);
-    for (set.rewind(); set.next(); ) reply.bulk(set.buf, set.off, set.len);
+    for (set.rewind(); set.next();) reply.bulk(set.buf, set.off, set.len);
   } else {
     reply.array(count);
     if (set.isListpack || count * WALK_FACTOR > size) choose(call, set, count);

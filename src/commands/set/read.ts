@@ -86,7 +86,7 @@ function replyAll(call: Call, set: StoredSet, options: ScanOptions): void {
   reply.bulkInt(0);
   const begun = reply.beginDeferred();
   let count = 0;
-  for (set.rewind(); set.next(); ) {
+  for (set.rewind(); set.next();) {
     if (!matches(options, set.buf, set.off, set.len)) continue;
     reply.bulk(set.buf, set.off, set.len);
     count++;

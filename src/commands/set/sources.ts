@@ -134,14 +134,14 @@ function withTtls(
   pick: PickTime,
 ): HashTable | undefined {
   const table = emptyTable(SET_MEMBERS, db, result.size);
-  for (result.rewind(); result.next(); ) {
+  for (result.rewind(); result.next();) {
     const { buf, off, len, hash } = result;
     if (table.find(buf, off, len, hash) === 0) table.add(buf, off, len, buf, 0, 0);
   }
   for (const source of sets.filter((set) => set.isTimed)) {
     const set = source.open();
     const smaller = source.size <= result.size ? set : result;
-    for (smaller.rewind(); smaller.next(); ) {
+    for (smaller.rewind(); smaller.next();) {
       const { buf, off, len, hash } = smaller;
       if ((smaller !== set && !set.has(buf, off, len, hash)) || set.expiresAt === 0) continue;
       const f = table.find(buf, off, len, hash);

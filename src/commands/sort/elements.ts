@@ -64,7 +64,7 @@ function isOf(db: Database, e: number, kinds: number): boolean {
 function setElements(call: Call, e: number): ByteTable {
   const elements = new ByteTable();
   const set = view(0).open(call.db, e, membersNow(call));
-  for (set.rewind(); set.next(); ) elements.add(set.buf, set.off, set.len);
+  for (set.rewind(); set.next();) elements.add(set.buf, set.off, set.len);
   return elements;
 }
 

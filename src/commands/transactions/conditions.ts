@@ -19,7 +19,7 @@ export function hasConditions(args: Args): boolean {
 /** The key of each condition, or none if one is malformed. */
 export function conditionKeys(args: Args): KeyRange[] {
   const keys: KeyRange[] = [];
-  for (let i = 1; i < args.count; ) {
+  for (let i = 1; i < args.count;) {
     const option = optionAt(args, i);
     keys.push(keyRange(['RO', 'access'], i + 1));
     i += (option & WITH_VALUE) === 0 ? 2 : 3;

@@ -327,7 +327,7 @@ function unite(
 ): void {
   into.reserve(sources.at(-1)!.size + (sources.at(-2)?.size ?? 0));
   for (const source of sources) {
-    for (source.rewind(); source.next(); ) {
+    for (source.rewind(); source.next();) {
       const { buf, off, len } = source;
       const score = orZero(weighted(source, aggregate));
       const hash = source.hash || hasher.hash(buf, off, len);
@@ -341,7 +341,7 @@ function unite(
 function intersect(request: CombineRequest, isReplayed: boolean): void {
   const { sources, aggregate } = request;
   const smallest = sources[0]!;
-  for (smallest.rewind(); smallest.next(); ) {
+  for (smallest.rewind(); smallest.next();) {
     let score = orZero(weighted(smallest, aggregate));
     let i = 1;
     for (; i < sources.length; i++) {
@@ -364,7 +364,7 @@ function subtract(db: Database, sources: readonly Source[]): void {
     UNITING_COST * others.reduce((sum, { size }) => sum + size, 0)
   ) {
     unite(db, others, 'count', excluded);
-    for (first.rewind(); first.next(); ) {
+    for (first.rewind(); first.next();) {
       const { buf, off, len } = first;
       first.hash ||= db.hasher.hash(buf, off, len);
       if (excluded.find(buf, off, len, first.hash) < 0) addCurrent(first, first.score);
@@ -373,7 +373,7 @@ function subtract(db: Database, sources: readonly Source[]): void {
   }
   // Largest first, since a member is most likely to be found there.
   others.sort((a, b) => b.size - a.size);
-  for (first.rewind(); first.next(); ) {
+  for (first.rewind(); first.next();) {
     let i = 0;
     while (i < others.length && !others[i]!.has(first)) i++;
     if (i === others.length) addCurrent(first, first.score);
@@ -388,7 +388,7 @@ function addCurrent({ buf, off, len, hash }: Source, score: number): void {
 function countCommon(sources: readonly Source[], limit: number): number {
   const smallest = sources[0]!;
   let count = 0;
-  for (smallest.rewind(); count < limit && smallest.next(); ) {
+  for (smallest.rewind(); count < limit && smallest.next();) {
     let i = 1;
     while (i < sources.length && sources[i]!.has(smallest)) i++;
     if (i === sources.length) count++;

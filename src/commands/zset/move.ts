@@ -112,7 +112,7 @@ interface MembersRequest {
 /** The command's arity leaves no request without MEMBERS, since no option may be repeated. */
 function parseMembers(args: Args): MembersRequest {
   const request = { first: 0, end: 0, nx: false, xx: false };
-  for (let cursor = new ArgCursor(args, 3); cursor.hasNext; ) {
+  for (let cursor = new ArgCursor(args, 3); cursor.hasNext;) {
     if (!request.nx && cursor.take('NX')) request.nx = true;
     else if (!request.xx && cursor.take('XX')) request.xx = true;
     else if (request.first === 0 && cursor.take('MEMBERS')) {

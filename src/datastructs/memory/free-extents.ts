@@ -83,7 +83,7 @@ export class FreeExtents {
   /** Must be called when a segment's entry in `closed` has changed. */
   relist(segment: number): void {
     const edges = this.edges[segment];
-    for (let grain = 0; edges !== undefined && grain >>> 5 < edges.length; ) {
+    for (let grain = 0; edges !== undefined && grain >>> 5 < edges.length;) {
       const bits = edges[grain >>> 5]! >>> (grain & 31);
       if (bits === 0) {
         grain = (grain | 31) + 1;

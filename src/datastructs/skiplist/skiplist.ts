@@ -210,7 +210,7 @@ export class SkipList {
       this.remove(rank === 0 ? this.first : this.last);
       return;
     }
-    for (let left = count; left > 0; ) {
+    for (let left = count; left > 0;) {
       const position = this.at(rank);
       const some = Math.min(left, this.runs.end(pageOf(position)) - position);
       for (let i = 0; i < some; i++) this.dict.remove(this.entry(position + i));

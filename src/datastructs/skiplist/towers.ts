@@ -209,7 +209,7 @@ export class Towers {
       WALK_LEVEL[i] = this.levels - 1;
       WALK_LINK[i] = linkOf(HEAD, this.levels - 1);
     }
-    for (let left = count; left > 0; ) {
+    for (let left = count; left > 0;) {
       // Issue the loads of this round first: they are independent of each other.
       let sum = 0;
       for (let i = 0; i < left; i++) sum ^= pages.word(WALK_LINK[i]!, FORWARD);
@@ -255,7 +255,7 @@ export class Towers {
   count(run: number, members: number): void {
     const { levels, pages } = this;
     let tower = this.runs.tower(run);
-    for (let level = 0; level < levels; ) {
+    for (let level = 0; level < levels;) {
       const words = pages.words[tower >>> SEGMENT_SHIFT]!;
       const at = tower & SEGMENT_MASK;
       const top = Math.min(words[2 * at + RUN_AND_HEIGHT]! & (PAGE_UNITS - 1), levels);

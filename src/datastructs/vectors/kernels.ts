@@ -83,7 +83,7 @@ const dotOfBytes: Kernel<Int8Array> = (a, i, b, j, n) => {
 
 const differingBits: Kernel<Int32Array> = (a, i, b, j, n) => {
   let sum = 0;
-  for (const end = i + n; i < end; ) sum += popCount(a[i++] ^ b[j++]);
+  for (const end = i + n; i < end;) sum += popCount(a[i++] ^ b[j++]);
   return sum;
 };
 

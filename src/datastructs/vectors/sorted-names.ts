@@ -43,7 +43,7 @@ export class SortedNames<Item extends { readonly name: string }> {
 
 function countLeading<T>(sorted: readonly T[], leads: (one: T) => boolean): number {
   let low = 0;
-  for (let high = sorted.length; low < high; ) {
+  for (let high = sorted.length; low < high;) {
     const middle = (low + high) >> 1;
     if (leads(sorted[middle])) low = middle + 1;
     else high = middle;

@@ -245,7 +245,7 @@ export class SparseArray extends PiecedValue {
     this.tally(slices[place]!, -1);
     this.tally(next, -1);
     const slice = this.writableAt(place);
-    for (const cursor = new ArrayCursor([next], 0, next.last); cursor.next(); ) {
+    for (const cursor = new ArrayCursor([next], 0, next.last); cursor.next();) {
       const { buf, off, len } = cursor.value();
       slice.set(cursor.index, buf, off, len);
     }

@@ -130,7 +130,7 @@ export class ExpiryChanges {
   private destination(end: number, isWide: boolean): number {
     const { atMs, pack } = this;
     if (atMs === 0) return end;
-    for (let p = pack.first(); p !== 0; ) {
+    for (let p = pack.first(); p !== 0;) {
       const t = pack.skip(p, 2);
       const time = pack.integer(t);
       if (time === 0 || time > atMs || (time === atMs && !isWide)) return p;

@@ -168,7 +168,7 @@ export class HashFields {
     if (this.kind < Kind.HashListpackEx) return 0;
     if (this.table !== undefined) return this.table.countExpired(now);
     let count = 0;
-    for (this.rewind(); this.next() && this.isExpired(now); ) count++;
+    for (this.rewind(); this.next() && this.isExpired(now);) count++;
     return count;
   }
 
@@ -416,7 +416,7 @@ export class HashFields {
   collectExpired(now: number, expired: Int32Array): number {
     if (this.table !== undefined) return this.table.collectExpired(now, expired);
     let count = 0;
-    for (this.rewind(); count < expired.length && this.next() && this.isExpired(now); ) {
+    for (this.rewind(); count < expired.length && this.next() && this.isExpired(now);) {
       expired[count++] = this.at;
     }
     return count;
@@ -545,7 +545,7 @@ export class HashFields {
     const { db, entry } = this;
     this.applyExpiryChanges();
     const table = emptyTable(this.type, db, Math.max(fields, this.count));
-    for (this.rewind(); this.next(); ) {
+    for (this.rewind(); this.next();) {
       const { field, fieldOff, fieldLen, value, valueOff, valueLen } = this;
       table.find(field, fieldOff, fieldLen, 0);
       const f = table.add(field, fieldOff, fieldLen, value, valueOff, valueLen);

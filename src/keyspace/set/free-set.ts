@@ -47,7 +47,7 @@ export class FreeSet extends SetValue {
     const bytes = HeapBytes.pooled();
     Intset.init(bytes);
     const intset = new Intset(bytes);
-    for (this.rewind(); this.next(); ) {
+    for (this.rewind(); this.next();) {
       intset.load(this.buf, this.off, this.len);
       intset.add();
     }

@@ -115,7 +115,7 @@ export class KeySet extends SetValue implements HoldsValue {
     const bytes = HeapBytes.pooled();
     Listpack.init(bytes);
     const triplets = new Listpack(bytes);
-    for (this.rewind(); this.next(); ) {
+    for (this.rewind(); this.next();) {
       triplets.appendPair(this.buf, this.off, this.len, this.buf, 0, 0);
       triplets.appendInteger(0);
     }

@@ -319,7 +319,7 @@ export abstract class SetValue {
   private toDict(count: number): void {
     const { db } = this;
     const table = DictSet.create(db.arena, db.hasher, count);
-    for (this.rewind(); this.next(); ) table.add(this.buf, this.off, this.len, 0);
+    for (this.rewind(); this.next();) table.add(this.buf, this.off, this.len, 0);
     this.adoptTable(table);
   }
 

@@ -139,7 +139,7 @@ export class TimedSet {
       this.hiddenEntries.sort();
     }
     let low = 0;
-    for (let high = this.hidden; low < high; ) {
+    for (let high = this.hidden; low < high;) {
       const middle = (low + high) >>> 1;
       if (this.hiddenEntries[middle]! - middle <= index + 1) low = middle + 1;
       else high = middle;

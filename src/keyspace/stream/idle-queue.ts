@@ -62,7 +62,7 @@ export class IdleQueue {
   /** Yields the IDs, encoded as rax keys. Blocks may be relocated between steps. */
   *[Symbol.iterator](): Generator<Uint8Array> {
     const it = new RaxIterator().attach(this.rax);
-    for (let ok = it.first(); ok; ) {
+    for (let ok = it.first(); ok;) {
       const at = it.key.slice(0, KEY_BYTES);
       yield at.slice(ID_AT);
       ok = it.attach(this.rax).seekGt(at, 0, KEY_BYTES);

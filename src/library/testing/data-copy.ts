@@ -108,7 +108,7 @@ export class DataCopy {
 }
 
 function copyFieldExpiries(hash: HashFields, name: Buffer, fields: WordLists): void {
-  for (hash.rewind(); hash.next(); ) {
+  for (hash.rewind(); hash.next();) {
     const { expiresAt, field, fieldLen, fieldOff, type } = hash;
     if (expiresAt === 0) continue;
     const bytes = Buffer.from(field.subarray(fieldOff, fieldOff + fieldLen));

@@ -99,7 +99,7 @@ export class DataFile implements Iterable<FirstCommand> {
     }
     const fd = this.reading(() => openSync(this.path, 'r'));
     try {
-      for (let at = 0; ; ) {
+      for (let at = 0; ;) {
         const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
         const length = this.reading(() => readSync(fd, chunk, 0, CHUNK_BYTES, at));
         if (length === 0) return;

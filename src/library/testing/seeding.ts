@@ -178,7 +178,7 @@ class Connection {
     const add = (reply: TypedReply | string) => replies.push(reply);
     for (const { source } of steps)
       link.request(source.words).then(add, ({ message }) => add(message));
-    for (let count = -1; count < replies.length && replies.length < steps.length; ) {
+    for (let count = -1; count < replies.length && replies.length < steps.length;) {
       count = replies.length;
       await this.endTurn();
     }

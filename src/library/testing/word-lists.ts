@@ -35,7 +35,7 @@ export class WordLists implements Iterable<Buffer[]> {
   /** The words are views, which must not be changed. */
   *[Symbol.iterator](): Generator<Buffer[]> {
     for (const { bytes, used } of this.chunks) {
-      for (let at = 0; at < used; ) {
+      for (let at = 0; at < used;) {
         const count = bytes.readUInt32LE(at);
         const words: Buffer[] = [];
         at += NUMBER_BYTES;

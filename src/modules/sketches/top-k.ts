@@ -52,8 +52,7 @@ const DRAW = new Uint8Array(4);
 
 /** Bytes, or a latin1 string. */
 export type Item =
-  | string
-  | { readonly buf: Uint8Array; readonly off: number; readonly len: number };
+  string | { readonly buf: Uint8Array; readonly off: number; readonly len: number };
 
 export interface TopKShape {
   readonly k: number;

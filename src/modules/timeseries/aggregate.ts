@@ -142,7 +142,7 @@ export class Aggregate {
   /** The slow path, for a run that has a NaN or whose sum overflows. */
   private addOddRun(epoch: number, samples: Float64Array, from: number, to: number): void {
     let { sum, scaledSum } = this;
-    for (let begin = from; begin < to; ) {
+    for (let begin = from; begin < to;) {
       let end = begin;
       for (; end < to; end += 2) {
         const value = samples[end + 1]!;

@@ -55,7 +55,7 @@ export class Description implements Piece {
     const labels = recent.slice();
     let count = 0;
     const end = this.at + this.capacityBytes;
-    for (let at = this.at + LENGTH_BYTES + readUint32(buf, this.at); at < end; ) {
+    for (let at = this.at + LENGTH_BYTES + readUint32(buf, this.at); at < end;) {
       const known = count < labels.length ? labels[count] : undefined;
       const name = textAt(buf, at, known?.[0]);
       at += LENGTH_BYTES + name.length;

@@ -95,7 +95,7 @@ export const QUANTIZATIONS: readonly Quantization[] = [FLOATS, Q8, BITS];
 
 export function quantize(quantization: Quantization, vector: Float32Array): StoredVector {
   let squares = 0;
-  for (let i = 0; i < vector.length; ) {
+  for (let i = 0; i < vector.length;) {
     // Redis adds four at a time.
     const n = i + 4 <= vector.length ? 4 : 1;
     squares = fround(squares + roundedDot(vector, i, vector, i, n));

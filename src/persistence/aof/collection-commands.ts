@@ -123,7 +123,7 @@ export interface MemberWalk {
 export function setAdds(target: CommandTarget, set: MemberWalk): void {
   const { writer } = target;
   target.begin(SADD, set.size, 1);
-  for (set.rewind(); set.next(); ) {
+  for (set.rewind(); set.next();) {
     target.item();
     writer.bulk(set.buf, set.off, set.len);
   }
@@ -162,13 +162,13 @@ export function hashSets(target: CommandTarget, hash: HashFields): void {
   const { writer } = target;
   const isHash = hash.type === HASH_FIELDS;
   target.begin(isHash ? HMSET : SADD, hash.count, isHash ? 2 : 1);
-  for (hash.rewind(); hash.next(); ) {
+  for (hash.rewind(); hash.next();) {
     target.item();
     writer.bulk(hash.field, hash.fieldOff, hash.fieldLen);
     if (isHash) writer.bulk(hash.value, hash.valueOff, hash.valueLen);
   }
   if (!hash.hasFieldTtls) return;
-  for (hash.rewind(); hash.next(); ) {
+  for (hash.rewind(); hash.next();) {
     if (hash.expiresAt === 0) continue;
     fieldExpiryCommand(target, hash.type, hash.expiresAt, hash.field, hash.fieldOff, hash.fieldLen);
   }

@@ -72,7 +72,7 @@ export class FileDigest implements DigestData {
   }
 
   update(bytes: Uint8Array, from = 0, to = bytes.length): void {
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
       const capacity = (this.marks.length + 1) * this.blockBytes - this.size;
       const count = Math.min(capacity, to - at);
       this.crc = crc32(bytes, at, at + count, this.crc);
@@ -121,7 +121,7 @@ export function readRange(
   if (from >= to) return;
   const chunk = bufferPool.take(READ_BYTES);
   try {
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
       const got = read(chunk, 0, Math.min(chunk.length, to - at), at);
       if (got === 0) break;
       take(chunk.subarray(0, got));

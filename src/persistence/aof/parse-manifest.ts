@@ -50,7 +50,7 @@ export function parseManifest(bytes: Uint8Array): Manifest | ManifestFault {
   const files: AofFile[] = [];
   let lastIncr = 0;
   let lineNumber = 0;
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = lineEnd(bytes, at);
     const piece = bytes.subarray(at, end);
     at = end;

@@ -139,7 +139,7 @@ export class Storing {
   }
 
   private write(bytes: Uint8Array): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       at += this.files.write(this.fd, bytes, at, bytes.length - at);
     }
   }

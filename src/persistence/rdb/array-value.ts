@@ -25,7 +25,7 @@ export function* writeArray(out: ChunkWriter, limit: StepLimit, array: SparseArr
   out.count(array.count);
   out.count(array.next === 0 ? 0 : 1);
   if (array.next > 0) out.countSigned(shifted(array.next, -1));
-  for (const cursor = array.cursor(); cursor.next(); ) {
+  for (const cursor = array.cursor(); cursor.next();) {
     const { buf, off, len } = cursor.value();
     out.countSigned(cursor.index);
     out.count(Tag.String);

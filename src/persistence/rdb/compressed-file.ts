@@ -138,7 +138,7 @@ function* zstdFrame(onPart: (bytes: Buffer) => void): Parser {
   };
   const flags = pass(yield 5)[4]!;
   pass(yield zstdHeaderBytes(flags));
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     const word = pass(yield 3).readUIntLE(0, 3);
     isLast = (word & 1) === 1;
     pass(yield ((word >> 1) & 3) === ZSTD_RUN ? 1 : word >> 3);

@@ -369,7 +369,7 @@ export class EntryEncoder {
   private writeSetMembers(db: Database, e: number): void {
     const { out, set } = this;
     out.count(set.attach(db, e).size);
-    for (set.rewind(); set.next(); ) out.string(set.buf, set.off, set.len);
+    for (set.rewind(); set.next();) out.string(set.buf, set.off, set.len);
   }
 
   private writeTimedSet(type: number, db: Database, e: number): void {
@@ -390,7 +390,7 @@ export class EntryEncoder {
       return;
     }
     out.count(hash.count);
-    for (hash.rewind(); hash.next(); ) {
+    for (hash.rewind(); hash.next();) {
       if (type === RdbType.SetMetadata) writeRelativeExpiry(out, hash.expiresAt, earliest);
       out.string(hash.field, hash.fieldOff, hash.fieldLen);
     }
@@ -422,7 +422,7 @@ export class EntryEncoder {
       const hasMetadata = type === RdbType.HashMetadata;
       if (hasMetadata) out.int64(db.content.fieldExpiry(e));
       out.count(hash.open(db, e).count);
-      for (hash.rewind(); hash.next(); ) {
+      for (hash.rewind(); hash.next();) {
         if (hasMetadata) writeRelativeExpiry(out, hash.expiresAt, db.content.fieldExpiry(e));
         out.string(hash.field, hash.fieldOff, hash.fieldLen);
         out.string(hash.value, hash.valueOff, hash.valueLen);
@@ -447,7 +447,7 @@ function pairsOf(hash: HashFields): HeapBytes {
   const bytes = new HeapBytes();
   Listpack.init(bytes);
   const pairs = new Listpack(bytes);
-  for (hash.rewind(); hash.next(); ) {
+  for (hash.rewind(); hash.next();) {
     pairs.append(hash.field, hash.fieldOff, hash.fieldLen);
     if (hash.kind === Kind.SetListpackEx) pairs.appendInteger(hash.expiresAt);
     else pairs.append(hash.value, hash.valueOff, hash.valueLen);

@@ -51,7 +51,7 @@ export class FrameSink implements SnapshotSink {
   write(out: ChunkWriter): void {
     const { length, placeCount, places } = out;
     let place = 0;
-    for (let at = 0; at < length; ) {
+    for (let at = 0; at < length;) {
       let end = Math.min(at + FRAME_MAX_BYTES, length);
       let next = place;
       while (next < placeCount && places[next]! < end) next++;

@@ -154,7 +154,7 @@ export class SaveWorker {
 
   private write(bytes: Uint8Array, position: number): void {
     this.attempt('write', () => {
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         at += this.disk.writeAt(this.fd, bytes, at, bytes.length - at, position + at);
       }
     });

@@ -40,7 +40,7 @@ const payload = withView(Buffer.allocUnsafeSlow(FRAME_MAX_BYTES));
 
 /** @returns false at the end of the input */
 function readWhole(into: Uint8Array, len: number): boolean {
-  for (let at = 0; at < len; ) {
+  for (let at = 0; at < len;) {
     const n = readSome(into, at, len - at);
     if (n === 0) return false;
     at += n;
@@ -62,7 +62,7 @@ function readSome(into: Uint8Array, at: number, len: number): number {
 
 function writeLine(text: string): void {
   const line = Buffer.from(`${text}\n`);
-  for (let at = 0; at < line.length; ) {
+  for (let at = 0; at < line.length;) {
     try {
       at += writeSync(OUTPUT, line, at);
     } catch (error) {

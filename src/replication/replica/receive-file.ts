@@ -55,7 +55,7 @@ export class ReceivedFile {
     const what =
       'Write error or short write writing to the DB dump file needed for MASTER <-> REPLICA synchronization';
     attempt(what, () => {
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         const written = disk.writeAt(fd, bytes, at, bytes.length - at, this.size);
         at += written;
         this.size += written;

@@ -130,7 +130,7 @@ export class Takeover {
     const piece = Buffer.allocUnsafeSlow(PIECE_BYTES);
     const fd = disk.open(path, 'read');
     try {
-      for (let at = 0; ; ) {
+      for (let at = 0; ;) {
         const length = disk.read(fd, piece, 0, piece.length, at);
         at += length;
         const isOver = length === 0 || reader.read(piece.subarray(0, length)) !== 'more';

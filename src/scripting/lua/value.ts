@@ -25,14 +25,7 @@ import type { Chunk, Place } from './site.js';
 import { Table } from './table.js';
 
 export type LuaValue =
-  | undefined
-  | boolean
-  | number
-  | string
-  | LuaTable
-  | LuaFunction
-  | Coroutine
-  | Userdata;
+  undefined | boolean | number | string | LuaTable | LuaFunction | Coroutine | Userdata;
 
 /** A table with a metatable: see table.ts. */
 export class LuaTable extends Table<LuaValue> {

@@ -107,7 +107,7 @@ export class Admin {
    * SENTINEL SET. @param words options with their values. Those before an invalid one stay applied.
    */
   set(group: Group, words: readonly string[]): void {
-    for (let i = 0; i < words.length; ) {
+    for (let i = 0; i < words.length;) {
       const word = words[i]!;
       const name = settingName(word);
       const count = name === 'rename-command' ? 2 : 1;

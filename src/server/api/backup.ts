@@ -1,12 +1,7 @@
 /** The interface of BACKUP: an online backup of the running server. */
 
 export type BackupState =
-  | 'idle'
-  | 'pending'
-  | 'snapshotting'
-  | 'incrementing'
-  | 'sealed'
-  | 'failed';
+  'idle' | 'pending' | 'snapshotting' | 'incrementing' | 'sealed' | 'failed';
 
 /** Methods throw a ReplyError if the operation is not possible. */
 export interface BackupApi {

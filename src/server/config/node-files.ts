@@ -78,7 +78,7 @@ function replaceFile(path: string, content: Uint8Array): void {
   try {
     try {
       // `writeFileSync` would call a stub that the host's test has put in place of `fs.writeSync`.
-      for (let at = 0; at < content.length; ) at += writeSync(file, content, at);
+      for (let at = 0; at < content.length;) at += writeSync(file, content, at);
       fsyncSync(file);
     } finally {
       closeFile(file);

@@ -124,7 +124,7 @@ export class CommandStats {
     const each = own / (to - from);
     if (each >= this.slowerThanUsec) this.reportSlowRun(client, from, to, each);
     const { commands } = batch;
-    for (let i = from; i < to; ) {
+    for (let i = from; i < to;) {
       const command = commands[i++];
       let times = 1;
       for (; i < to && commands[i] === command; i++) times++;

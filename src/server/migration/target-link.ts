@@ -97,7 +97,7 @@ export class TargetLink {
     const { exchange } = this;
     if (exchange === undefined) return;
     this.restartClock();
-    for (let bytes = 0; !exchange.hasWritten; ) {
+    for (let bytes = 0; !exchange.hasWritten;) {
       // Yield, so that a fast target does not starve other clients.
       if (bytes > TURN_BYTES) {
         this.clock.defer(() => this.resume());

@@ -112,7 +112,7 @@ function sizeOf({ files }: RdbCheckHost, fd: number): number {
 function readAll({ files, onProgress }: RdbCheckHost, fd: number, check: RdbCheck): unknown {
   const total = check.totalBytes;
   const chunk = Buffer.allocUnsafeSlow(CHUNK_BYTES);
-  for (let position = 0; ; ) {
+  for (let position = 0; ;) {
     let got = 0;
     let cause: unknown;
     try {

@@ -146,7 +146,7 @@ async function completed(
   const hasCursor = args.includes('WITHCURSOR');
   const batchesFrom = async (first: unknown) => {
     const batches: unknown[] = [];
-    for (let id = first; id !== 0; ) {
+    for (let id = first; id !== 0;) {
       const next = plain(await (await reader()).send('FT.CURSOR', 'READ', args[1], String(id)));
       if (!Array.isArray(next)) return [...batches, next];
       batches.push(next[0]);

@@ -244,7 +244,7 @@ test('a compressed chunk of a time series decodes to the same samples', () => {
       () => new Float64Array(bits.map(() => random(2 ** 32)).buffer)[0],
     ].slice(random(4));
     const gap = () => (random(2) === 0 ? 1000 : 1 + random(2 ** random(32)) * (1 + random(9)));
-    for (let time = 0; chunk.count < 3000 && chunk.append(time, values[random(values.length)]()); )
+    for (let time = 0; chunk.count < 3000 && chunk.append(time, values[random(values.length)]());)
       time += gap();
     expect(chunk.count).toBeGreaterThan(100);
     const samples = chunk.read().slice();

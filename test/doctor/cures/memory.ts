@@ -259,7 +259,7 @@ export const LOAD: readonly Case[] = [
     lines: ['maxclients 40'],
     async cause({ master, servers }) {
       const leaked = [];
-      for (let reply = '+PONG'; reply === '+PONG'; ) {
+      for (let reply = '+PONG'; reply === '+PONG';) {
         leaked.push(await servers.opened.client(master));
         reply = await text(leaked.at(-1), 'PING').catch(String);
       }

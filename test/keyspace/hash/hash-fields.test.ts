@@ -167,7 +167,7 @@ class Model {
   private walked(): Map<string, Expected> {
     const { fields } = this;
     const found = new Map<string, Expected>();
-    for (fields.rewind(); fields.next(); ) {
+    for (fields.rewind(); fields.next();) {
       const { value, valueOff, valueLen, expiresAt } = fields;
       const name = textOf(fields.field, fields.fieldOff, fields.fieldLen);
       found.set(name, { value: textOf(value, valueOff, valueLen), expiresAt });

@@ -56,7 +56,7 @@ const current = (set: SetValue) =>
 
 function members(set: SetValue): string[] {
   const all: string[] = [];
-  for (set.rewind(); set.next(); ) all.push(current(set));
+  for (set.rewind(); set.next();) all.push(current(set));
   return all;
 }
 
@@ -134,7 +134,7 @@ describe.each([
       const all = members(set);
       const met: string[] = [];
       let i = 0;
-      for (set.rewind(); set.next(); ) {
+      for (set.rewind(); set.next();) {
         met.push(current(set));
         if (((bits >> i++) & 1) !== 0) set.removeCurrent();
       }

@@ -369,7 +369,7 @@ describe('memory accounting', () => {
       await settleRestores();
       seen.look();
       expect(faults()).toEqual([]);
-      for (let sent = 0; sent < COUNT; ) {
+      for (let sent = 0; sent < COUNT;) {
         const log: string[] = [];
         const client = random.pick(clients);
         for (let i = 0; i < BATCH; i++, sent++) {

@@ -31,7 +31,7 @@ describe.skipIf(lacks(ROOT_NAMESPACES))('a server on a mounted volume', () => {
     const { client, run, server } = await start(mount, dir, '--appendfsync', 'always');
     let count = 0;
     const writeFor = async (ms: number) => {
-      for (const endMs = Date.now() + ms; Date.now() < endMs; )
+      for (const endMs = Date.now() + ms; Date.now() < endMs;)
         expect(await ask(client, 'INCR n')).toBe(`:${++count}`);
     };
     run(`umount -l ${dir}`);

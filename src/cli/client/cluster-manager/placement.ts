@@ -76,7 +76,7 @@ export function separateHosts<T extends OnHost>(shards: readonly Shard<T>[]): vo
     const { withMaster, withReplica } = sharedHosts([a.shard, b.shard]);
     return withMaster * places.length + withReplica;
   };
-  for (let hasImproved = true; hasImproved; ) {
+  for (let hasImproved = true; hasImproved;) {
     hasImproved = false;
     for (const a of places) {
       for (const b of places) {

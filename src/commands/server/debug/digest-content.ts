@@ -54,7 +54,7 @@ function mixList(digest: Digest, db: Database, e: number): void {
 
 function addSet(digest: Digest, db: Database, e: number): void {
   const set = new KeySet().open(db, e);
-  for (set.rewind(); set.next(); ) {
+  for (set.rewind(); set.next();) {
     const member = set.buf.subarray(set.off, set.off + set.len);
     digest.add(set.expiresAt === 0 ? member : Buffer.concat([member, FIELD_EXPIRES]));
   }
@@ -73,7 +73,7 @@ function addZset(digest: Digest, db: Database, e: number): void {
 
 function addHash(digest: Digest, db: Database, e: number): void {
   const hash = new HashFields().open(db, e);
-  for (hash.rewind(); hash.next(); ) {
+  for (hash.rewind(); hash.next();) {
     const field = new Digest();
     field.mix(hash.field.subarray(hash.fieldOff, hash.fieldOff + hash.fieldLen));
     field.mix(hash.value.subarray(hash.valueOff, hash.valueOff + hash.valueLen));

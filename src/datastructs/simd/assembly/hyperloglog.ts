@@ -69,7 +69,7 @@ function countFour(registers: usize, counts: usize, value: i32): i32 {
   const v3 = i8x16.splat(i8(value + 3));
   const counter = counts + 4 * value;
   let total = 0;
-  for (let at = registers; at < registers + REGISTERS; ) {
+  for (let at = registers; at < registers + REGISTERS;) {
     let n0 = i8x16.splat(0);
     let n1 = n0;
     let n2 = n0;

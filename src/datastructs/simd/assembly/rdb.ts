@@ -124,7 +124,7 @@ export function compress(
   const limit = output + max;
   let pending = input;
   let out = output;
-  for (let at = input; at + 4 <= end; ) {
+  for (let at = input; at + 4 <= end;) {
     const slot = table + slotOf(at);
     const entry = usize(load<u32>(slot));
     store<u32>(slot, at + base);

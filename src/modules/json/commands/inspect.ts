@@ -110,7 +110,7 @@ export const objkeys = handlerOf({
   noKey: NO_KEY,
   *answer(object, out) {
     out.reply.array(object.count());
-    for (const cursor = new Cursor(object); cursor.next(); ) yield* out.string(cursor.name);
+    for (const cursor = new Cursor(object); cursor.next();) yield* out.string(cursor.name);
   },
 });
 

@@ -31,7 +31,7 @@ const keys: Operation = function* ([values = []], budget) {
     if (budget.shouldYield(1)) yield;
     if (value.type !== OBJECT) continue;
     names ??= newList();
-    for (const cursor = new Cursor(value); cursor.next(); ) {
+    for (const cursor = new Cursor(value); cursor.next();) {
       addMatch(names, cursor.name, budget);
       if (budget.shouldYield(1)) yield;
     }

@@ -49,7 +49,7 @@ function* orderOfStrings(a: Json, b: Json, budget: Budget): Work<number> {
   const theirs = b.parts();
   let x: Buffer = NO_BYTES;
   let y: Buffer = NO_BYTES;
-  for (let i = 0, k = 0; ; ) {
+  for (let i = 0, k = 0; ;) {
     if (x.length === 0 && i < ours.length) x = unescaped(ours[i++]!);
     if (y.length === 0 && k < theirs.length) y = unescaped(theirs[k++]!);
     if (budget.shouldYield(5, x.length + y.length)) yield;

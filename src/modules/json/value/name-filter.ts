@@ -15,7 +15,7 @@ export function filterBytes(names: number): number {
 /** @param bytes the members up to `end`, followed by the space for the filter */
 export function writeFilter(bytes: Uint8Array, end: number): void {
   bytes.fill(0, end);
-  for (let at = 0; at < end; ) {
+  for (let at = 0; at < end;) {
     const value = endAt(bytes, at);
     let hash = quickHash(bytes, bodyAt(bytes, at), value);
     for (let i = 0; i < PROBES; i++, hash = nextHash(hash)) {

@@ -256,7 +256,7 @@ export function detach(value: Json): Json {
 
 function cutString({ bytes, start, end }: Json): Json {
   const out = new Rewriter(Json.empty(STRING), new Budget());
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const first = at;
     const stop = Math.min(end, at + PART_BYTES);
     let count = 0;

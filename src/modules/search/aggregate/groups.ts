@@ -78,7 +78,7 @@ export class Groups {
         inputs.push(input === undefined ? undefined : chunk.column(input));
         if (budget.spend(chunk.length / 16)) yield;
       }
-      for (let i = 0; i < chunk.length; ) {
+      for (let i = 0; i < chunk.length;) {
         const from = i;
         i = this.addRun(chunk, from, keys, inputs);
         if (i === from) {

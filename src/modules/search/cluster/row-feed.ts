@@ -98,7 +98,7 @@ export class RowFeed implements Feed {
   /** The rows of all shards. Only `supply` may read them. @param compare the order of each shard's rows */
   *merged(compare: (a: Row, b: Row) => number): Rows {
     const { streams } = this;
-    for (let last: Row | undefined; ; ) {
+    for (let last: Row | undefined; ;) {
       let first: Stream['buffer'] | undefined;
       for (const { buffer, id } of streams.values()) {
         if (buffer.isEmpty()) this.isStarved ||= id !== 0;

@@ -169,7 +169,7 @@ export class AggregateCommand {
 
   private *chunksOf({ rematch }: Matches, packed: PackedHits, chunk: HitChunk): Chunks {
     const { request } = this;
-    for (let i = 0; i < packed.length; ) {
+    for (let i = 0; i < packed.length;) {
       chunk.clear();
       const { next, stale, steps } = this.fill(chunk, packed, i);
       if (stale && rematch(stale)) chunk.add(stale.id, packed.orderAt(next - 1));

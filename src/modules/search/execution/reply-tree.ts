@@ -116,7 +116,7 @@ export function* replyWith(call: Call, work: Work<ReplyTree>): Work {
 }
 
 function* write(writer: ReplyWriter, tree: ReplyTree): Work {
-  for (const writing = new Writing(writer, tree); !writing.some(PARTS_AT_ONCE); ) yield;
+  for (const writing = new Writing(writer, tree); !writing.some(PARTS_AT_ONCE);) yield;
 }
 
 /** Makes a handler that runs `work` as a long read and sends its result. */

@@ -78,7 +78,7 @@ export class HashSource implements Source {
   whole(): Map<string, string> {
     const { fields } = this;
     const all = new Map<string, string>();
-    for (fields.rewind(); fields.next(); ) {
+    for (fields.rewind(); fields.next();) {
       if (fields.isExpired(this.now)) continue;
       all.set(
         textAt(fields.field, fields.fieldOff, fields.fieldLen),

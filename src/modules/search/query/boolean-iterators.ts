@@ -67,7 +67,7 @@ export class Intersection implements DocIterator {
   private inAllParts(target: number, limit: number): number {
     const { byRarity } = this;
     let id = target;
-    for (let i = 0; i < byRarity.length && id < limit; ) {
+    for (let i = 0; i < byRarity.length && id < limit;) {
       // The other children only test the proposal, so that a range does not scan ahead for its next match.
       const found = byRarity[i].next(id, i === 0 ? limit : id + 1);
       i = found === id || i === 0 ? i + 1 : 0;

@@ -114,7 +114,7 @@ export class Collector {
     this.packed = packed;
     const { cost, budget, context, window } = this.plan;
     let kept = 0;
-    for (let id = 0, { end } = this.docs; id < end && !budget.isLate; ) {
+    for (let id = 0, { end } = this.docs; id < end && !budget.isLate;) {
       const prunedFrom = ranking === undefined ? Infinity : PRUNED_FROM + 2 * kept;
       const most = Math.min(prunedFrom, (packed ?? this.hits).length + HITS_AT_ONCE);
       id = this.collectWindow(id, Math.min(id + window, end), most, ranking?.by);

@@ -35,7 +35,7 @@ export function* expand(
   const prefix = isFuzzy ? '' : unescaped(/^(?:\\.|[^*?[\\])*/s.exec(text)![0]);
   const found: string[] = [];
   const reader = source(prefix);
-  for (let { value: term } = reader.next(); typeof term === 'string' && !budget.isLate; ) {
+  for (let { value: term } = reader.next(); typeof term === 'string' && !budget.isLate;) {
     const steps = 2 + (isFuzzy ? text.length : (term.length * text.length) / 16);
     checkLimit('steps to test a document', steps);
     const verdict = judge(term);

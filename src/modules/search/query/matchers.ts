@@ -116,7 +116,7 @@ export function listed(ids: ArrayLike<number>, test: Test, score: Score): DocIte
       if (isFresh) at = 0;
       // Most calls ask for the next document, which needs no binary search.
       if (at < ids.length && ids[at] < target) at++;
-      for (let high = ids.length; at < high && ids[at] < target; ) {
+      for (let high = ids.length; at < high && ids[at] < target;) {
         const middle = (at + high) >> 1;
         if (ids[middle] < target) at = middle + 1;
         else high = middle;

@@ -30,7 +30,7 @@ export function* mergedIterator(
     merged.add(text);
     const term = new Matcher(iteratorOf(text), context);
     if (budget.spend(10)) yield;
-    for (let from = 0; from < end && !budget.isLate; ) {
+    for (let from = 0; from < end && !budget.isLate;) {
       const limit = Math.min(from + WINDOW, end);
       const id = term.next(from, limit);
       if (id < limit) {

@@ -47,7 +47,7 @@ export function isCloseInOrder(lists: Positions[], count: number, span: number):
 
 export function isCloseInAnyOrder(lists: Positions[], count: number, span: number): boolean {
   let last = 0;
-  for (let before = -1; before < last; ) {
+  for (let before = -1; before < last;) {
     before = last;
     for (let i = 0; i < count; i++) {
       const position = lists[i].from(last - span);
@@ -77,7 +77,7 @@ export function distancePenalty(root: Matcher, id: number): number {
 
 function smallestDistance(a: Positions, b: Positions): number {
   let least = Infinity;
-  for (let i = 0, k = 0; i < a.length && k < b.length && least > 1; ) {
+  for (let i = 0, k = 0; i < a.length && k < b.length && least > 1;) {
     least = Math.min(least, Math.abs(a.values[i] - b.values[k]));
     if (a.values[i] < b.values[k]) i++;
     else k++;

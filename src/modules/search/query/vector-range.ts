@@ -81,7 +81,7 @@ function* matchesOf(
 ): Work<number[]> {
   const all = new Matcher(new Intersection(filters, context, Infinity, false), context);
   const ids: number[] = [];
-  for (let id = 0, { end } = index.docs.records; id < end && !budget.isLate; ) {
+  for (let id = 0, { end } = index.docs.records; id < end && !budget.isLate;) {
     const limit = Math.min(id + window, end);
     id = all.next(id, limit);
     if (id < limit) ids.push(id++);

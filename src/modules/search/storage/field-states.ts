@@ -72,7 +72,7 @@ export function readStates(arena: Arena, address: number): FieldState[] {
     return number;
   };
   const states: FieldState[] = [];
-  for (const end = at + blobLength(arena, address); at < end; ) {
+  for (const end = at + blobLength(arena, address); at < end;) {
     const length = next();
     const fingerprint = textAt(bytes, at, length);
     at += length;

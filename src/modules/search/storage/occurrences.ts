@@ -57,7 +57,7 @@ export function readPositions(
   let count = from;
   let position = 0;
   let field = 0;
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const value = readLength(bytes, at);
     at += lengthBytes(value);
     if ((value & 1) === 1) field = value >> 1;

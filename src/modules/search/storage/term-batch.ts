@@ -84,7 +84,7 @@ export function termsIn({ postings: { arena } }: Terms, forward: number): number
   const bytes = segmentOf(arena, forward);
   const start = blobStart(arena, forward);
   const ids: number[] = [];
-  for (let at = start, end = start + blobLength(arena, forward); at < end; ) {
+  for (let at = start, end = start + blobLength(arena, forward); at < end;) {
     const term = readLength(bytes, at);
     at += lengthBytes(term);
     ids.push(term);

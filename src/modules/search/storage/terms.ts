@@ -217,7 +217,7 @@ export class Terms {
     const iterator = new RaxIterator().attach(this.tree);
     const seek = (text: string) =>
       iterator.seekGe(keyOf(space, text), 0, SPACE_BYTES + text.length);
-    for (let isValid = seek(prefix); isValid; ) {
+    for (let isValid = seek(prefix); isValid;) {
       const { key, len } = iterator;
       const text = textAt(key, SPACE_BYTES, len - SPACE_BYTES);
       if (((key[0] << 8) | key[1]) !== space || !text.startsWith(prefix)) return;

@@ -63,7 +63,7 @@ function endOfRun(samples: Samples, at: number, least: number, limit: number): n
   const last = samples[samples.length - 2]!;
   if (last >= least && last < limit) return samples.length;
   let end = at + 2;
-  for (let high = samples.length; end < high; ) {
+  for (let high = samples.length; end < high;) {
     const middle = ((end + high) >>> 2) << 1;
     if (samples[middle]! >= least && samples[middle]! < limit) end = middle + 2;
     else high = middle;

@@ -23,7 +23,7 @@ export function findNumbers(main: FunctionNode): void {
   const others = new Set<Variable>();
   new Collector(found, others).visitFunction(main);
   for (const { variable } of found) variable.isNumber = !others.has(variable);
-  for (let changed = true; changed; ) {
+  for (let changed = true; changed;) {
     changed = false;
     for (const { variable, value } of found) {
       if (!variable.isNumber || isNumber(value)) continue;
@@ -36,7 +36,7 @@ export function findNumbers(main: FunctionNode): void {
 /** Whether an expression is certain to evaluate to a number. */
 export function isNumber(start: Expression): boolean {
   // Iterate down the left spine instead of recursing, because sums can be very long.
-  for (let e = start; ; ) {
+  for (let e = start; ;) {
     switch (e.kind) {
       case 'number':
         return true;
@@ -166,7 +166,7 @@ class Collector {
 
   /** Expressions matter only for the functions nested in them. */
   private expression(start: Expression): void {
-    for (let e: Expression | undefined = start; e !== undefined; ) e = this.step(e);
+    for (let e: Expression | undefined = start; e !== undefined;) e = this.step(e);
   }
 
   /** @returns the left operand, which the caller visits in a loop because it may nest deeply */

@@ -128,7 +128,7 @@ class Finder {
   }
 
   private expression(start: Expression): void {
-    for (let e: Expression | undefined = start; e !== undefined && !this.isTooMuch(); ) {
+    for (let e: Expression | undefined = start; e !== undefined && !this.isTooMuch();) {
       e = this.step(e);
     }
   }

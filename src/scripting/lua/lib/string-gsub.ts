@@ -124,7 +124,7 @@ class Substitution {
   private runLiteral(): Stop {
     const { source, limit } = this;
     const { text } = this.pattern;
-    for (let at = source.indexOf(text); at >= 0 && this.count < limit; ) {
+    for (let at = source.indexOf(text); at >= 0 && this.count < limit;) {
       this.count++;
       this.putAt(at, at + text.length, this.replacement as string);
       at = source.indexOf(text, this.copied);

@@ -140,19 +140,7 @@ export interface TableItem {
 }
 
 export type BinaryOperator =
-  | '+'
-  | '-'
-  | '*'
-  | '/'
-  | '%'
-  | '^'
-  | '..'
-  | '=='
-  | '~='
-  | '<'
-  | '<='
-  | '>'
-  | '>=';
+  '+' | '-' | '*' | '/' | '%' | '^' | '..' | '==' | '~=' | '<' | '<=' | '>' | '>=';
 
 export type Statement =
   | {

@@ -63,7 +63,7 @@ export class FirstBase {
   write(bytes: Uint8Array): void {
     this.attempt(() => {
       if (this.fd < 0) this.open();
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         at += this.files.write(this.fd, bytes, at, bytes.length - at);
       }
       this.size += bytes.length;

@@ -97,7 +97,7 @@ function breadcrumbs({ db, delimiter, prefix }: Place) {
     el('a', { href: linkTo('memory', { db, prefix: encode(to) }) }, label);
   const heading = el('h2', {}, link('', 'All keys'));
   const name = decode(prefix);
-  for (let from = 0; from < name.length; ) {
+  for (let from = 0; from < name.length;) {
     const end = partEnd(name, from, delimiter) || name.length;
     heading.append(' › ', link(name.slice(0, end), latin1Element(name.slice(from, end))));
     from = end;

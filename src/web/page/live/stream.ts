@@ -35,7 +35,7 @@ export async function* readEvents<Event>(
   if (!response?.body) return;
   if (!response.ok) throw await errorOf(response);
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-  for (let rest = ''; ; ) {
+  for (let rest = ''; ;) {
     const chunk = await reader.read().catch(() => undefined);
     if (chunk?.value === undefined || signal.aborted) return;
     const parts = (rest + chunk.value).split('\n\n');

@@ -213,7 +213,7 @@ class DeploymentRun {
     await world.run(world.nowUs + QUIET_US);
     for (const writer of writers) writer.stop();
     const endUs = world.nowUs + HEALED_US;
-    for (let wellUs = 0; wellUs < QUIET_US && world.failure === undefined; ) {
+    for (let wellUs = 0; wellUs < QUIET_US && world.failure === undefined;) {
       await world.run(world.nowUs + LOOK_US);
       const amiss = this.amiss();
       wellUs = amiss === undefined ? wellUs + LOOK_US : 0;
