@@ -1,12 +1,12 @@
 # Build: docker build -t respd .
 # Run:   docker run -p 6379:6379 -v data:/data respd
 # See docs/containers.md.
-FROM node:24-slim AS build
+FROM node:26-slim AS build
 WORKDIR /src
 COPY . .
 RUN npm ci && npm pack --pack-destination /
 
-FROM node:24-slim
+FROM node:26-slim
 COPY --from=build /respd-*.tgz /
 RUN npm install --global /respd-*.tgz && rm /respd-*.tgz \
   && for name in server stack-server sentinel cli check-aof check-rdb; do ln -s respd /usr/local/bin/redis-$name; done \

@@ -33,21 +33,25 @@ const isPackage = (id) => !/^[.\0]/.test(id) && !isAbsolute(id);
 const PACKAGE_FILE = /^(?:\0embedded:)?(.*node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+))/;
 const packageOf = (id) => (isAbsolute(id) ? PACKAGE_FILE.exec(relative('.', id))?.[2] : undefined);
 
+function licensedPackage(folder) {
+  const read = (file) => readFileSync(join(folder, file), 'utf8');
+  const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each));
+  return { ...JSON.parse(read('package.json')), text: file && read(file) };
+}
+
 /** Collects the licenses of the packages that are copied into dist. */
 const licenses = {
   name: 'licenses',
   generateBundle() {
     const paths = [...this.getModuleIds()].map((id) => (isAbsolute(id) ? relative('.', id) : id));
     const folders = new Set(paths.flatMap((path) => PACKAGE_FILE.exec(path)?.[1] ?? []));
-    const packages = [...folders].sort().map((folder) => {
-      const read = (file) => readFileSync(join(folder, file), 'utf8');
-      const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each));
-      return { ...JSON.parse(read('package.json')), text: file && read(file) };
-    });
+    const packages = [...folders].sort().map(licensedPackage);
     const sections = packages.map(({ author, license, name, text, version }) => {
       if (text) return `# ${name} ${version}\n\n${text.trim()}\n`;
-      // This package only names its license. Another one has the standard permission notice.
-      const other = packages.find((each) => each.license === license && each.text);
+      // This package only names its license. Another one has the standard permission notice: for ISC, only yaml.
+      const other = [...packages, licensedPackage('node_modules/yaml')].find(
+        (each) => each.license === license && each.text,
+      );
       const notice = /^Permission .*/ms.exec(other?.text)?.[0].trim();
       if (!notice) this.error(`No text of the ${license} license was found for ${name}.`);
       const copyright = `Copyright (c) ${author.name ?? author}`;
@@ -155,8 +159,8 @@ const INPUTS = {
 };
 
 /**
- * The server is bundled as CommonJS, the only format that every Node.js 20 can load synchronously on
- * demand. The code that every server needs goes into one chunk, `server`. Packages are bundled too,
+ * The server is bundled as CommonJS, which loads synchronously on demand and from a code cache.
+ * The code that every server needs goes into one chunk, `server`. Packages are bundled too,
  * because node_modules may have changed by the time that a server first needs one.
  */
 const server = {

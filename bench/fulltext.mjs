@@ -46,7 +46,7 @@ async function startFts5(texts) {
   const script = fileURLToPath(new URL('./lib/fts5.py', import.meta.url));
   const child = spawn('python3', [script, file], { stdio: ['pipe', 'pipe', 'inherit'] });
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
-  const answer = async () => JSON.parse((await lines.next()).value);
+  const answer = async () => JSON.parse((await lines.next()).value ?? '');
   const index = await answer().finally(() => rmSync(folder, { recursive: true }));
   /** @param {string[]} queries @returns {Promise<{ ms: number, matches: number }>} */
   const run = (queries) => {

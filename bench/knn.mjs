@@ -22,7 +22,7 @@ export async function benchKnn({ vectors }) {
   console.log(`\n## The ${K} nearest of ${thousands(vectors)} vectors of ${DIMENSIONS} dimensions`);
   console.log(`\n${machineLine(machine())}\n`);
   const server = await startServer('respd', respdCommand());
-  const redis = new Redis(server.port, '127.0.0.1');
+  const redis = new Redis(server.port, '127.0.0.1', { protocol: 2 });
   try {
     const next = embeddings(seeded(1), DIMENSIONS);
     const queries = Array.from({ length: QUERIES }, next);

@@ -199,7 +199,7 @@ async function measureBeside(redis, measure, indexes) {
 /** CPU time of the server for each case, in microseconds. The first of two rounds warms it up. */
 async function measureCases() {
   const server = await startServer('respd', respdCommand());
-  const redis = new Redis(server.port, '127.0.0.1');
+  const redis = new Redis(server.port, '127.0.0.1', { protocol: 2 });
   const documents = corpus(50 * LARGE_DOCUMENTS + 100);
   /** @type {Record<string, number>} */
   const cases = {};

@@ -118,7 +118,7 @@ async function start(name, args) {
     retryStrategy: () => null,
     socketTimeout: TIMEOUT_MS,
   };
-  return { ...server, dbs: [0, 1].map((db) => new Redis({ ...options, db })) };
+  return { ...server, dbs: [0, 1].map((db) => new Redis({ ...options, db, protocol: 2 })) };
 }
 
 /** @param {string} name @param {string[]} cells */

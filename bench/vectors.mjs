@@ -27,7 +27,10 @@ export async function benchVectors() {
     await startServer('respd', respdCommand()),
     await startServer('redis', redisCommand()),
   ];
-  const sides = servers.map(({ pid, port }) => ({ pid, redis: new Redis(port, '127.0.0.1') }));
+  const sides = servers.map(({ pid, port }) => ({
+    pid,
+    redis: new Redis(port, '127.0.0.1', { protocol: 2 }),
+  }));
   try {
     const sets = [await compareSets(sides, 'Q8'), await compareSets(sides, 'NOQUANT')];
     const rows = sets.flatMap((set) => set.rows);

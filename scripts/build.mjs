@@ -46,14 +46,12 @@ function reportMissingTools() {
   console.error(hint);
 }
 
-/** These are the versions that rolldown supports. npm leaves out its binary on any other. */
+/** On an older Node.js, the build tools may fail with a message that does not name the cause. */
 function checkNodeVersion() {
-  const [major, minor] = process.versions.node.split('.').map(Number);
-  if (major > 22 || (major === 22 && minor >= 12) || (major === 20 && minor >= 19)) return;
-  const reason =
-    `Building respd needs Node.js 22.12 or later (or 20.19 or a later 20), and this is ${process.versions.node}. ` +
-    'The built package runs on every version from 20.0.';
-  fail(installHelp(reason, 'npx --yes --package node@24 --call "npm ci && npm pack"'));
+  const { node } = process.versions;
+  if (Number.parseInt(node, 10) >= 26) return;
+  const reason = `Building respd needs Node.js 26 or later, and this is ${node}.`;
+  fail(installHelp(reason, 'npx --yes --package node@26 --call "npm ci && npm pack"'));
 }
 
 /** @param {{ title: string, args: string[] }[]} steps */

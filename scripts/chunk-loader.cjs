@@ -171,11 +171,6 @@ function withRequire(run) {
 
 /** @param {string} name */
 function requireBuiltin(name) {
-  if (process.getBuiltinModule === undefined) {
-    throw new Error(
-      'respd needs Node.js 20.16 or 22.3 or later when it is bundled as an ES module.',
-    );
-  }
   const builtin = process.getBuiltinModule(name);
   if (builtin === undefined) throw new Error(`respd needs '${name}', which is not in the bundle.`);
   return builtin;

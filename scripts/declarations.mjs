@@ -62,7 +62,7 @@ const [types] = generateDtsBundle(
   [
     {
       filePath: path('build/types/index.d.ts'),
-      output: { noBanner: true },
+      output: { noBanner: true, exportReferencedTypes: true },
     },
   ],
   { preferredConfigPath: path('scripts/tsconfig.declarations.json') },

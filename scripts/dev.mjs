@@ -15,7 +15,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { BUNDLE_STEPS } from './build-steps.mjs';
 
-const TSC = 'node_modules/typescript/bin/tsc';
+const TSC = 'node_modules/@typescript/native/bin/tsc';
 const NODE_OPTION = /^--(inspect|enable-source-maps)/;
 /** A server that cannot save its RDB file refuses SIGTERM, and is killed after this time. */
 const STOP_TIMEOUT_MS = 10_000;

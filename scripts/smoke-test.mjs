@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import crossSpawn from 'cross-spawn';
+import { spawnSync } from 'cross-spawn';
 import { Redis } from 'ioredis';
 
 const HOST = '127.0.0.1';
@@ -62,7 +62,7 @@ function run(program, ...args) {
     stdio: ['ignore', 'pipe', 'inherit'],
     timeout: TIMEOUT_MS,
   };
-  const { error, status, stdout } = crossSpawn.sync(program, args, options);
+  const { error, status, stdout } = spawnSync(program, args, options);
   assert.equal(status, 0, error ?? `${program} failed: ${stdout}`);
   return stdout.trim();
 }

@@ -12,8 +12,7 @@ import { isStray, listFolder } from './project-files.mjs';
 
 /** AssemblyScript: see compile-kernels.mjs. */
 const KERNELS = join('datastructs', 'simd', 'assembly');
-/** The target is the oldest Node.js on which the bundle runs. */
-const OPTIONS = { target: 'node20.0', sourcemap: true, tsconfig: true };
+const OPTIONS = { target: 'node26', sourcemap: true, tsconfig: true };
 const PAGE = join('web', 'page');
 const PAGE_OUTPUT = join('build', 'page');
 /** Only the types are removed. Class fields stay, as tsconfig.page.json assumes. */

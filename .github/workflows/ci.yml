@@ -12,17 +12,11 @@ permissions:
 
 jobs:
   linux:
-    strategy:
-      fail-fast: false
-      matrix:
-        node: [20, 22, 24, 26]
-    env:
-      CI_NODE: ${{ matrix.node }}
     runs-on: ubuntu-latest
-    # The scripts time out each step themselves. They install Debian packages and other versions of
-    # Node.js, and the tests compare respd with Debian 12's Redis.
+    # The scripts time out each step themselves. They install Debian packages, and the tests
+    # compare respd with Debian 12's Redis.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       # An init process reaps the daemons that tests start. Container and partition tests create namespaces.
       options: --init --privileged
     steps:
@@ -39,7 +33,7 @@ jobs:
         if: github.event_name == 'push' || github.event_name == 'pull_request'
         run: .ci/run
       - name: Full run
-        if: matrix.node == 20 && (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
+        if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
         run: .ci/full
 
   container:
@@ -56,14 +50,13 @@ jobs:
       fail-fast: false
       matrix:
         os: [macos-latest, windows-latest]
-        node: [20, 22, 24, 26]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 15
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           cache: npm
       - run: npm ci --ignore-scripts
       - run: npm pack

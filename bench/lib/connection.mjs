@@ -15,7 +15,7 @@ export class Connection {
       returnError: (/** @type {unknown} */ error) => this.take(error),
     });
     this.socket = createConnection({ port, host: '127.0.0.1', noDelay: true });
-    this.socket.on('data', (chunk) => parser.execute(chunk));
+    this.socket.on('data', (/** @type {Buffer} */ chunk) => parser.execute(chunk));
   }
 
   /** @param {unknown} reply */

@@ -275,7 +275,7 @@ function driveOne({ port, ca, allowsErrors }, nextBatch, wait) {
       } else socket.write(batch.bytes);
     };
     socket.once('connect', send);
-    socket.on('data', (chunk) => {
+    socket.on('data', (/** @type {Buffer} */ chunk) => {
       counter.push(chunk);
       if (counter.errorDone && !allowsErrors)
         socket.destroy(new Error(`The server answered: ${counter.error}`));

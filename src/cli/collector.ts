@@ -12,8 +12,7 @@
  * makes little garbage would then sweep the whole heap at the start of the next collection, which
  * takes 4 ms.
  *
- * Flags apply to the whole process, so only the program sets them, not the library. Parallel
- * marking stays on, because V8 11.3 (Node.js 20) cannot disable it after startup.
+ * Flags apply to the whole process, so only the program sets them, not the library.
  */
 import { setFlagsFromString } from 'node:v8';
 import { IS_NODE } from '../platform/runtime.js';

@@ -3,8 +3,6 @@
  * library.
  */
 import { setFlagsFromString } from 'node:v8';
-import { IS_NODE } from '../platform/runtime.js';
-import { nodeFlags } from '../platform/v8-heap.js';
 
 /** In bytes of bytecode; V8's own limit is 920. */
 export const INLINING_FLAG = '--max-inlined-bytecode-size-cumulative=1500';
@@ -19,19 +17,6 @@ export const INLINING_FLAG = '--max-inlined-bytecode-size-cumulative=1500';
  */
 export function inlineMore(): void {
   setFlagsFromString(INLINING_FLAG);
-}
-
-/** The bytes of bytecode that a function runs between two looks of the optimizer, in Node.js 20. */
-const DEFAULT_BUDGET = 67_584;
-const DELAY_FACTOR = 8;
-
-/**
- * Makes V8 optimize only functions that are very hot. Node.js 20 otherwise spends half the CPU time of a
- * short test on code that never runs again. Later versions have a cheaper first optimizer, or wait longer.
- */
-export function delayOptimizing(isDelayed: boolean): void {
-  if (IS_NODE && process.versions.node.startsWith('20.') && !/interrupt.budget/.test(nodeFlags()))
-    setFlagsFromString(`--interrupt-budget=${DEFAULT_BUDGET * (isDelayed ? DELAY_FACTOR : 1)}`);
 }
 
 /** V8's compilation cache would keep a third of each Lua script on the heap after SCRIPT FLUSH. */

@@ -78,6 +78,6 @@ export async function filesOfParent(): Promise<FilesRead> {
 export function notifyParent(message: string | Ready): void {
   if (process.send === undefined || !isDaemonChild()) return;
   process.send(message, () => {
-    if (process.connected) process.disconnect();
+    if (process.connected) process.disconnect?.();
   });
 }

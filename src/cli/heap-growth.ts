@@ -1,7 +1,7 @@
 /**
  * Keeps the garbage on V8's heap in proportion to `maxmemory`.
  *
- * On a busy server the young generation grows to 32 MiB, or 128 MiB from Node.js 24 on, whatever
+ * On a busy server the young generation grows to 128 MiB, whatever
  * the size of the data. Its maximum is fixed at startup, but its growth can be stopped. The old
  * generation grows to four times its live size between two collections, and a full cache whose
  * values have heap objects fills that with evicted ones.

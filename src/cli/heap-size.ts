@@ -3,7 +3,7 @@
  * GiB, which about three million small collections fill.
  *
  * The limit is fixed when Node.js starts, so changing it needs a second start. A daemon has one
- * anyway. Otherwise the process replaces itself (execve, since Node.js 22.15), which keeps its pid,
+ * anyway. Otherwise the process replaces itself (execve), which keeps its pid,
  * parent and standard streams. That doubles the startup time, so it is done only when the
  * configuration or the data call for it. A limit that the user has set is never changed.
  */
@@ -52,9 +52,7 @@ export function enlargeHeap(
 ): string | undefined {
   const [flag] = mayOutgrowHeap(values) ? heapFlags() : [];
   if (flag === undefined) return undefined;
-  const { execve } = process as {
-    execve?(file: string, args: string[], env: NodeJS.ProcessEnv): never;
-  };
+  const { execve } = process;
   const directory = process.cwd();
   // An IPC channel would not survive.
   if (execve !== undefined && process.send === undefined) {
@@ -62,7 +60,6 @@ export function enlargeHeap(
       process.chdir(workingDirectory);
       if ([...configFiles].every((path) => isAbsolute(path) && statSync(path).isFile())) {
         const { argv, env, execArgv, execPath } = process;
-        // Before Node.js 22.21 and 24.10, the default is an empty environment.
         execve(execPath, [execPath, ...execArgv, flag, ...argv.slice(1)], env);
       }
     } catch {

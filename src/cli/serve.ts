@@ -39,7 +39,7 @@ import type { HttpPort } from '../web/http-port.js';
 import { reportAddresses } from './addresses-file.js';
 import { logFirstSteps, logMode, logStart } from './banner.js';
 import { collectAlone } from './collector.js';
-import { delayOptimizing, forgetFlushedCode, inlineMore } from './compiler.js';
+import { forgetFlushedCode, inlineMore } from './compiler.js';
 import { ConfigInput } from './config-input.js';
 import { endBySignal, Failures } from './crash.js';
 import { daemonize, filesOfParent, isDaemonChild, notifyParent } from './daemon.js';
@@ -150,8 +150,7 @@ class ServerProcess implements BootHooks {
     for (const { kind } of server.network.listeners())
       log.notice(`Ready to accept connections ${kind}`);
     supervisor.ready();
-    delayOptimizing(true);
-    if (!request.isSentinel) void warmUp(server, () => delayOptimizing(false));
+    if (!request.isSentinel) void warmUp(server);
   }
 
   onCreated(server: Server, web: HttpPort): void {

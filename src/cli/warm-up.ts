@@ -72,8 +72,8 @@ const NOWHERE: WorkerLauncher = {
   stop() {},
 };
 
-/** Calls `onUsed` and starts when the server is in real use. Resolves when the warm-up is over. */
-export function warmUp(server: Server, onUsed: () => void): Promise<void> {
+/** Starts when the server is in real use. Resolves when the warm-up is over. */
+export function warmUp(server: Server): Promise<void> {
   const { clock, commands, config, cron, keyspace, startedMs, stats } = server;
   let runs = 0;
   let fromUs = 0;
@@ -93,7 +93,6 @@ export function warmUp(server: Server, onUsed: () => void): Promise<void> {
     cron.every(0, () => {
       if (runs === 0) {
         if (!isUsed()) return;
-        onUsed();
         fromUs = clock.micros();
         busyFromUs = stats.turnMicros;
       }

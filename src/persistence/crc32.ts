@@ -1,6 +1,6 @@
 /**
  * The CRC-32 of zlib and gzip: the checksum of AOF files. A lookup table serves short inputs, for which
- * a native call costs more, and runtimes that lack `zlib.crc32`, such as Node.js before 20.15.
+ * a native call costs more.
  */
 import { crc32 as zlibCrc32 } from 'node:zlib';
 import { onDemand } from '../platform/on-demand.js';
@@ -10,16 +10,13 @@ const POLY = 0xedb88320 | 0;
 const NATIVE_MIN_BYTES = 128;
 
 let table: Int32Array | undefined;
-let native: typeof zlibCrc32 | null | undefined;
+let native: typeof zlibCrc32 | undefined;
 
 /** @param crc the checksum of what precedes bytes[from .. to). Like the result, a signed integer. */
 export function crc32(bytes: Uint8Array, from: number, to: number, crc = 0): number {
   if (to - from >= NATIVE_MIN_BYTES) {
-    if (native === undefined) native = onDemand(zlibCrc32) ?? null;
-    if (native !== null)
-      return (
-        native(new Uint8Array(bytes.buffer, bytes.byteOffset + from, to - from), crc >>> 0) | 0
-      );
+    native ??= onDemand(zlibCrc32);
+    return native(new Uint8Array(bytes.buffer, bytes.byteOffset + from, to - from), crc >>> 0) | 0;
   }
   table ??= makeTable();
   const steps = table;

@@ -1,6 +1,6 @@
 /**
  * Hooks on this thread's outgoing connections. They replace `net.Socket.prototype.connect`, which `net.connect` and
- * `tls.connect` call, so they cover every client library. Node.js 20's diagnostics channel misses TLS and the address.
+ * `tls.connect` call, so they cover every client library. Node.js's diagnostics channel does not give the address.
  */
 import { Socket } from 'node:net';
 import { runInThisContext } from 'node:vm';

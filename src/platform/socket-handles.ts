@@ -85,8 +85,8 @@ export function takeHandle(socket: Socket): SocketHandle | undefined {
 /** Wraps a handle in a socket that only writes. From then on, only the socket may close the handle. */
 export function writerOfHandle(handle: SocketHandle): Socket {
   const { onread } = handle;
-  const options = { handle, readable: false, writable: true };
-  const socket = new Socket(options);
+  // The types name only the public kind of handle.
+  const socket = new Socket({ handle: handle as never, readable: false, writable: true });
   handle.onread = onread;
   return socket;
 }

@@ -22,7 +22,7 @@ export interface Heap {
 type Collect = (options?: { type: 'minor' }) => void;
 
 const MIB = 1024 * 1024;
-/** The largest default young generation of any Node.js version: three semi-spaces of 64 MiB. */
+/** The largest default young generation: three semi-spaces of 64 MiB. */
 const YOUNG_MAX_BYTES = 192 * MIB;
 /** The young generation's maximum share of a default heap. */
 const YOUNG_MAX_SHARE = 0.25;
@@ -43,7 +43,6 @@ export const v8Heap: Heap = {
   collect(type) {
     collect ??= exposedCollector();
     if (isNearLimit()) suspendAbortCheck();
-    // Node.js 20 treats any argument as a request for a minor collection.
     if (type === 'minor') collect({ type });
     else collect();
     restoreAbortCheck();
@@ -82,8 +81,7 @@ export function nodeFlags(): string {
 
 /**
  * The limit of the old generation. V8 reports only the sum of both generations' limits, and the
- * young generation may be the larger part: 96 of 160 MiB with `--max-old-space-size=64` on Node.js
- * 26.
+ * young generation may be the larger part: 96 of 160 MiB with `--max-old-space-size=64`.
  */
 export function oldSpaceLimit(
   totalBytes: number,

@@ -35,8 +35,8 @@ async function removeBy(...requests: string[][]): Promise<string> {
   return server.output;
 }
 
-// Other systems' allocators retain freed memory, and newer V8 versions detach differently.
-test.runIf(process.platform === 'linux' && process.version.startsWith('v20.'))(
+// Other systems' allocators retain freed memory.
+test.runIf(process.platform === 'linux')(
   'memory freed by FLUSHALL is released by the garbage collector, and only MEMORY PURGE detaches buffers',
   async () => {
     expect(await removeBy(['FLUSHALL'])).not.toMatch(DETACHED);

@@ -24,8 +24,7 @@ function start(busyShare: number, ageMs = OLD_MS + 1) {
   vi.spyOn(server.clock, 'monotonicNow').mockReturnValue(server.startedMs + ageMs);
   config.force('hz', 100);
   server.begin();
-  const onUsed = vi.fn();
-  return { attach, folder, onUsed, server, warmed: warmUp(server, onUsed) };
+  return { attach, folder, server, warmed: warmUp(server) };
 }
 
 test('a busy server skips the JIT warm-up', async () => {
@@ -36,13 +35,12 @@ test('a busy server skips the JIT warm-up', async () => {
 });
 
 test('a young server is in real use only after so much traffic that it needs no warm-up', async () => {
-  const { attach, onUsed, server, warmed } = start(0, 0);
+  const { attach, server, warmed } = start(0, 0);
   server.stats.commandsProcessed = AMPLE_COMMANDS - 1;
-  await expect.poll(() => server.cron.runs).toBeGreaterThan(2);
-  expect(onUsed).not.toHaveBeenCalled();
+  await expect.poll(() => server.cron.runs).toBeGreaterThan(10);
+  expect(attach).not.toHaveBeenCalled();
   server.stats.commandsProcessed++;
   await warmed;
-  expect(onUsed).toHaveBeenCalledOnce();
   expect(attach).not.toHaveBeenCalled();
 });
 

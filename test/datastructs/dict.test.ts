@@ -212,8 +212,8 @@ describe.each([
   ['that differ in their high bits only', (key: Buffer) => (key.length << 24) | 7],
   ['that are all negative', (key: Buffer) => hasher.hash(key, 0, key.length) | 0x80000000],
 ])('a dict with hashes %s', (_, hash) => {
-  it('holds what a Map would hold after any sequence of changes', () => {
-    fc.assert(
+  it('holds what a Map would hold after any sequence of changes', async () => {
+    await fc.assert(
       fc.property(fc.array(steps, { maxLength: 80, size: 'max' }), (sequence) => {
         const model = new Model(hash);
         for (const step of sequence) step(model);
@@ -226,7 +226,7 @@ describe.each([
     );
   });
 
-  it('returns in SCAN every key that is present throughout, despite other changes', () => {
+  it('returns in SCAN every key that is present throughout, despite other changes', async () => {
     const property = fc.property(
       fc.nat(400),
       fc.array(steps, { minLength: 1, maxLength: 40, size: 'max' }),
@@ -248,12 +248,12 @@ describe.each([
         }
       },
     );
-    fc.assert(property, { numRuns: hash === undefined ? 150 : 40 });
+    await fc.assert(property, { numRuns: hash === undefined ? 150 : 40 });
   });
 });
 
 describe('a dict', () => {
-  it('loses no key in a SCAN while the table shrinks and grows again', () => {
+  it('loses no key in a SCAN while the table shrinks and grows again', async () => {
     const change = fc.record({
       /** The number of extra keys from this change on. */
       fillers: fc.constantFrom(0, 0, 50, 500, 4000),
@@ -289,7 +289,7 @@ describe('a dict', () => {
         }
       },
     );
-    fc.assert(property, { numRuns: 60 });
+    await fc.assert(property, { numRuns: 60 });
   });
 
   it('keeps key and value when a length needs another byte within the same block', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Intset } from '../../src/datastructs/intset.js';
 import { INT64_TEXT_BYTES, Int64Words } from '../../src/datastructs/intset-value.js';
@@ -70,8 +70,8 @@ function expectedBytes(values: readonly bigint[], width: number): Buffer {
 }
 
 describe('An intset', () => {
-  test('holds what a set of integers holds, sorted, in the format of Redis', () => {
-    fc.assert(
+  test('holds what a set of integers holds, sorted, in the format of Redis', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const set = empty();
         const model = new Set<bigint>();
@@ -132,10 +132,10 @@ describe('An intset', () => {
 });
 
 describe('A 64-bit integer in two words', () => {
-  test('is written as it was read', () => {
+  test('is written as it was read', async () => {
     const words = new Int64Words();
     const out = new Uint8Array(INT64_TEXT_BYTES);
-    fc.assert(
+    await fc.assert(
       fc.property(integer, (value) => {
         const text = Buffer.from(value.toString());
         expect(words.parse(text, 0, text.length)).toBe(true);

@@ -177,8 +177,8 @@ function apply(lp: Listpack, model: string[], { op, at, n, text }: Step): void {
 }
 
 describe('a listpack', () => {
-  it('holds what an array would, in both directions, wherever its bytes move', () => {
-    fc.assert(
+  it('holds what an array would, in both directions, wherever its bytes move', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const lp = emptyIn(new MovingBytes());
         const model: string[] = [];
@@ -189,8 +189,8 @@ describe('a listpack', () => {
     );
   });
 
-  it('finds a string or integer element, honouring the skip count', () => {
-    fc.assert(
+  it('finds a string or integer element, honouring the skip count', async () => {
+    await fc.assert(
       fc.property(
         fc.array(element, { maxLength: 30 }),
         element,
@@ -221,8 +221,8 @@ describe('a listpack', () => {
     expect([lp.seek(50), lp.seek(-51)]).toEqual([0, 0]);
   });
 
-  it('keeps every integer of 64 bits as an integer, and nothing else', () => {
-    fc.assert(
+  it('keeps every integer of 64 bits as an integer, and nothing else', async () => {
+    await fc.assert(
       fc.property(element, (text) => {
         const lp = emptyIn(new MovingBytes());
         lp.append(...bytesOf(text));
@@ -238,8 +238,8 @@ describe('a listpack', () => {
     );
   });
 
-  it('predicts how many bytes an element will take', () => {
-    fc.assert(
+  it('predicts how many bytes an element will take', async () => {
+    await fc.assert(
       fc.property(element, (text) => {
         const lp = emptyIn(new HeapBytes());
         const bytes = lp.bytesFor(...bytesOf(text));

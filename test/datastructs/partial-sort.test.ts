@@ -1,13 +1,13 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { partialSort } from '../../src/datastructs/partial-sort.js';
 
 const ascending = (a: number, b: number) => a - b;
 
 describe('a partial sort', () => {
-  it('matches a full sort within its range, and loses no element', () => {
+  it('matches a full sort within its range, and loses no element', async () => {
     const items = fc.array(fc.integer({ min: 0, max: 50 }), { minLength: 1, maxLength: 300 });
-    fc.assert(
+    await fc.assert(
       fc.property(items, fc.nat(), fc.nat(), (values, a, b) => {
         const from = Math.min(a % values.length, b % values.length);
         const to = Math.max(a % values.length, b % values.length);

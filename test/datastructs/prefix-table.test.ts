@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PrefixTable } from '../../src/datastructs/prefix-table.js';
 
@@ -54,9 +54,9 @@ describe('the client tracking prefix table', () => {
     expect(told(table)).toEqual([]);
   });
 
-  it('finds the same prefixes as comparing each of them would', () => {
+  it('finds the same prefixes as comparing each of them would', async () => {
     const word = fc.string({ unit: fc.constantFrom('a', 'b', '\0', '\xff'), maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(word), fc.uniqueArray(word), (prefixes, keys) => {
         const table: Table = new PrefixTable();
         for (const prefix of prefixes) table.join(Buffer.from(prefix, 'latin1'), 'A');

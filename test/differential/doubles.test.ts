@@ -1,5 +1,5 @@
 /** Doubles are parsed and printed as Redis 8.8 does it, byte for byte. `TEST_SEED` selects others. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { sampleDoubles, sampleSpellings } from '../support/doubles.js';
 import { Opened } from '../support/opened.js';
@@ -31,9 +31,9 @@ describe.skipIf(lacksSuccessors(['REDIS_8_SERVER']))('doubles', () => {
   test.each([
     ['listpack', 2, 'm'],
     ['skiplist', 3, 'm'.repeat(65)],
-  ])('as scores of a %s in RESP%i', (_encoding, protocol, member) =>
+  ])('as scores of a %s in RESP%i', async (_encoding, protocol, member) =>
     expectSameReplies(
-      sampleDoubles(COUNT).flatMap((n) => [
+      (await sampleDoubles(COUNT)).flatMap((n) => [
         ['ZADD', n, n, member],
         ['ZRANGE', n, 0, -1, 'WITHSCORES'],
         ['ZSCAN', n, 0],
@@ -43,25 +43,27 @@ describe.skipIf(lacksSuccessors(['REDIS_8_SERVER']))('doubles', () => {
     ),
   );
 
-  test('in every spelling', () =>
+  test('in every spelling', async () =>
     expectSameReplies(
-      sampleSpellings(2 * COUNT)
+      (await sampleSpellings(2 * COUNT))
         .map((text, i) => ['ZINCRBY', `${i}`, text, 'm'])
         .filter((request) => !hitsKnownBug('Redis 8.8', request)),
     ));
 
-  test('as coordinates and distances', () =>
+  test('as coordinates and distances', async () =>
     expectSameReplies(
-      fc.sample(fc.noBias(fc.bigInt(0n, 2n ** 52n - 1n)), COUNT).flatMap((score, i) => [
-        ['ZADD', 'places', score, i],
-        ['GEOPOS', 'places', i],
-        ['GEODIST', 'places', i, 0, 'km'],
-      ]),
+      (await fc.sample(fc.noBias(fc.bigInt(0n, 2n ** 52n - 1n)), { numRuns: COUNT })).flatMap(
+        (score, i) => [
+          ['ZADD', 'places', score, i],
+          ['GEOPOS', 'places', i],
+          ['GEODIST', 'places', i, 0, 'km'],
+        ],
+      ),
     ));
 
-  test('as sums in strings and hashes', () =>
+  test('as sums in strings and hashes', async () =>
     expectSameReplies(
-      sampleDoubles(COUNT).flatMap((n, i) => [
+      (await sampleDoubles(COUNT)).flatMap((n, i) => [
         ['INCRBYFLOAT', i >> 1, n],
         ['HINCRBYFLOAT', 'sums', i >> 1, n],
       ]),

@@ -1,5 +1,5 @@
 /**
- * The projects of `examples`, as a user runs a copy: on Node.js 20 with the versions that they name, and
+ * The projects of `examples`, as a user runs a copy: on Node.js 26 with the versions that they name, and
  * on the newest Node.js with the newest dependencies. Those also run the first examples of docs/testing.md.
  */
 import { cpSync, lstatSync, readdirSync, readFileSync } from 'node:fs';

@@ -22,7 +22,7 @@ const NODE_PACKAGE = `node-linux-${process.arch}`;
 
 export function installNode(versions: Versions): void {
   const tools = new Project(versions, 'tools');
-  const version = versions === 'pinned' ? '20' : 'latest';
+  const version = versions === 'pinned' ? '26' : 'latest';
   tools.run('npm', 'install', '--prefix', '.', `${NODE_PACKAGE}@${version}`);
   console.log(`Node.js ${tools.run('node', '--version')}`);
 }

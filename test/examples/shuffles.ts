@@ -1,13 +1,13 @@
 /** For each test runner: runs a project's `npm test` in an order chosen by a seed, and lists its tests as they run. */
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
-import { ROOT } from '../package/packed.js';
+import { hash } from 'node:crypto';
 import type { Project } from './project.js';
-import { shuffled } from './shuffled.mjs';
 
 export type Shuffle = (project: Project, seed: number) => string[];
 
-const PRELOAD = pathToFileURL(join(ROOT, 'test/examples/shuffle-node-test.mjs'));
+function shuffled(names: string[], seed: number): string[] {
+  const rank = (name: string) => hash('sha1', `${seed} ${name}`, 'buffer').readUInt32BE();
+  return names.toSorted((a, b) => rank(a) - rank(b));
+}
 
 /** @returns the titles of the passed tests, which `passed` matches */
 function npmTest(project: Project, args: string[], passed: RegExp): string[] {
@@ -28,12 +28,8 @@ export const jest: Shuffle = (project, seed) =>
     /(?<=✓ ).*?(?=( \(\d+ ms\))?$)/gm,
   );
 
-export const nodeTest: Shuffle = (project, seed) => {
-  const order = project.run('node', '--help').includes('--test-random-seed')
-    ? `--test-random-seed=${seed}`
-    : `--import=${PRELOAD}?seed=${seed}`;
-  return npmTest(project, ['--test-reporter=tap', order], /(?<=^ok \d+ - ).*/gm);
-};
+export const nodeTest: Shuffle = (project, seed) =>
+  npmTest(project, ['--test-reporter=tap', `--test-random-seed=${seed}`], /(?<=^ok \d+ - ).*/gm);
 
 /** pytest has no shuffle without a plugin, but keeps the order of its arguments. */
 export const pytest: Shuffle = (project, seed) => {

@@ -241,8 +241,8 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe('a database', () => {
-  it('holds what the model holds after any sequence of changes', () => {
-    fc.assert(
+  it('holds what the model holds after any sequence of changes', async () => {
+    await fc.assert(
       fc.property(fc.array(steps, { maxLength: 120, size: 'max' }), (sequence) => {
         const model = new Model();
         for (const step of sequence) step(model);

@@ -9,10 +9,10 @@ const times = fc.oneof(
 );
 
 describe('the expiry table', () => {
-  it('stores every 64-bit time exactly', () => {
+  it('stores every 64-bit time exactly', async () => {
     const table = new ExpiryTable();
     const slot = table.add(7, 0);
-    fc.assert(
+    await fc.assert(
       fc.property(times, (at) => {
         table.set(slot, at);
         expect(table.getExact(slot)).toBe(at);
@@ -27,12 +27,12 @@ describe('the expiry table', () => {
     );
   });
 
-  it('stays dense, and returns the entry that moved into a freed slot', () => {
+  it('stays dense, and returns the entry that moved into a freed slot', async () => {
     const step = fc.oneof(
       { weight: 3, arbitrary: fc.record({ add: fc.nat(2 ** 53) }) },
       { weight: 2, arbitrary: fc.record({ remove: fc.nat() }) },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 600, size: 'max' }), (steps) => {
         const table = new ExpiryTable();
         const slots: { entry: number; at: number }[] = [];

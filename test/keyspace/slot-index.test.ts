@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { keySlot } from '../../src/keyspace/key-slot.js';
 import { Keyspace } from '../../src/keyspace/keyspace.js';
@@ -14,7 +14,7 @@ const step = fc.record({
   ),
 });
 
-test('the hash slot index lists the keys of each slot through adds, deletes and compaction', () => {
+test('the hash slot index lists the keys of each slot through adds, deletes and compaction', async () => {
   const property = fc.property(fc.array(step, { maxLength: 20, size: 'max' }), (steps) => {
     const keyspace = new Keyspace({ databases: 1, random: () => 0.5, indexesSlots: true });
     const db = keyspace.databases[0]!;
@@ -51,5 +51,5 @@ test('the hash slot index lists the keys of each slot through adds, deletes and 
     }
     expect(keyspace.meter.usedBytes).toBe(keyspace.usedBytes);
   });
-  fc.assert(property, { seed: 25, numRuns: 50 });
+  await fc.assert(property, { seed: 25, numRuns: 50 });
 });

@@ -138,7 +138,7 @@ test('a cluster restores keys and indexes after a migration, a failover and outa
   await expect(control('CALL 0 PING')).rejects.toThrow('NODE <port>');
 
   await control('RESET');
-  const cluster = new Cluster(descriptor.addresses!);
+  const cluster = new Cluster(descriptor.addresses!, { redisOptions: { protocol: 2 } });
   opened.keep({ close: () => cluster.disconnect() });
   expect(await Promise.all(['a', 'b', 'c'].map((key) => cluster.hget(key, 't')))).toEqual([
     'x',

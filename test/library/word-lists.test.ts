@@ -1,8 +1,8 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { WordLists } from '../../src/library/testing/word-lists.js';
 
-test('word lists come back as they were added, whatever their sizes', () => {
+test('word lists come back as they were added, whatever their sizes', async () => {
   const size = fc.oneof(fc.nat(20), fc.nat(3000), fc.constant(1_100_000));
   const word = fc.oneof(
     fc.string({ unit: 'grapheme-ascii' }),
@@ -14,5 +14,5 @@ test('word lists come back as they were added, whatever their sizes', () => {
     for (const list of lists) stored.add(list);
     expect([...stored].map(digest)).toEqual(lists.map(digest));
   });
-  fc.assert(property, { numRuns: 40 });
+  await fc.assert(property, { numRuns: 40 });
 });

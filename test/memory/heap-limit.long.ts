@@ -192,10 +192,9 @@ describe("the heap's size", () => {
   const startWith = (NODE_OPTIONS: string, ...args: string[]) =>
     opened.process(ServerProcess.withEnvironment({ NODE_OPTIONS }, opened.folder(), ...args));
 
-  test.runIf(sized)('is raised to fit maxmemory, or the server log suggests the flag', async () => {
+  test.runIf(sized)('is raised to fit maxmemory', async () => {
     const [client, server] = await startWith('', ...LARGE_MAXMEMORY);
-    if ('execve' in process) expect(await info(client, 'js_heap_limit')).toBe(sizedBytes);
-    else expect(server.output).toContain(`NODE_OPTIONS=${sized}`);
+    expect(await info(client, 'js_heap_limit')).toBe(sizedBytes);
     expect(await info(client, 'process_id')).toBe(server.pid);
     expect(await server.kill('SIGTERM')).toEqual({ code: 0, signal: null });
   });

@@ -1,5 +1,5 @@
 /** Values that Redis and its modules write and load, although they break an invariant of the type. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ChunkWriter } from '../../src/persistence/rdb/chunk-writer.js';
 import { moduleId } from '../../src/persistence/rdb/format.js';
@@ -58,7 +58,7 @@ test('the samples of a series are sorted, and the last value of a timestamp is k
   const { server, warnings } = await load(series([[100, 300, 200]]));
   expect(String(server.call('TS.RANGE', 'k', '-', '+'))).toBe('100,0,200,2,300,1');
   expect(warnings.join()).toContain('Key "k": repaired a time series');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.array(fc.nat(30), { minLength: 1 })), (chunks) => {
       server.call('RESTORE', 'k', 0, payloadOf(12, series(chunks)), 'REPLACE');
       const samples = [...new Map(chunks.flat().map((time, i) => [time, i]))].sort(

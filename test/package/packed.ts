@@ -8,7 +8,7 @@ export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 /** An argument for `env` that keeps a command's processes away from port 6379. */
 export const PORT_GUARD = `NODE_OPTIONS=--require=${JSON.stringify(join(ROOT, 'test/package/port-guard.cjs'))}`;
 /** Pins the dependencies of the installed packages. Move it forward when you upgrade one, or one of respd's. */
-export const PUBLISHED_BEFORE = '2026-12-29';
+export const PUBLISHED_BEFORE = '2027-01-07';
 
 export const tarballIn = (folder: string) => join(folder, `respd-${RESPD_VERSION}.tgz`);
 

@@ -2,10 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { ROOT, run, write } from './project.js';
+import { ROOT, write } from './project.js';
 import { runIn, runTests, writeTest } from './runner-projects.js';
 
-const NODE_24 = 'node@24.24.0';
 const OPTIONS = `{ clock: 'manual', requirepass: 'p@ss', data: { tags: new Set(['a']) } }`;
 
 const HANDLE = `
@@ -209,34 +208,26 @@ describe('the runner setups', () => {
     },
   );
 
-  test.each(['node', NODE_24])(
-    'node:test on %s has a server per file, which child processes share',
-    (version) => {
-      let node = process.execPath;
-      if (version === NODE_24) {
-        write('runners/node-24/package.json', '{"private": true}');
-        run('npm', 'install', '--prefix', 'runners/node-24', NODE_24);
-        node = '../node-24/node_modules/.bin/node';
-      }
-      const head = "import { test } from 'node:test';";
-      const own = `${head} test('own server', async () => {
+  test('node:test has a server per file, which child processes share', () => {
+    const node = process.execPath;
+    const head = "import { test } from 'node:test';";
+    const own = `${head} test('own server', async () => {
       appendFileSync('urls', process.env.RESPD_TEST_SERVER + '\\n');
       const args = ['--import', 'respd/node-test', '-p', 'process.env.REDIS_URL'];
       deepStrictEqual(String(execFileSync(process.execPath, args)).trim(), server.url);
     });`;
-      writeTest('node/a.mjs', own);
-      writeTest('node/b.mjs', own + HARD_CODED);
-      writeTest('node/c.mjs', head + HANDLE);
-      write('runners/node/urls', '');
-      write(
-        'runners/node/setup.mjs',
-        `import { setupTestServer } from 'respd';\nawait setupTestServer(${OPTIONS});`,
-      );
-      runIn('node', `${node} --import respd/node-test --import respd/redirect --test a.mjs b.mjs`);
-      expect(runIn('node', 'sort -u urls | wc -l').trim()).toBe('2');
-      runIn('node', `${node} --import ./setup.mjs --test c.mjs`);
-    },
-  );
+    writeTest('node/a.mjs', own);
+    writeTest('node/b.mjs', own + HARD_CODED);
+    writeTest('node/c.mjs', head + HANDLE);
+    write('runners/node/urls', '');
+    write(
+      'runners/node/setup.mjs',
+      `import { setupTestServer } from 'respd';\nawait setupTestServer(${OPTIONS});`,
+    );
+    runIn('node', `${node} --import respd/node-test --import respd/redirect --test a.mjs b.mjs`);
+    expect(runIn('node', 'sort -u urls | wc -l').trim()).toBe('2');
+    runIn('node', `${node} --import ./setup.mjs --test c.mjs`);
+  });
 
   test.each([
     ['node16', 'node16', ['main.mts', 'main.cts']],

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Crc64 } from '../../src/persistence/crc64.js';
 import { lzfCompress, lzfDecompress } from '../../src/persistence/lzf.js';
@@ -28,8 +28,8 @@ describe('CRC-64 (Jones)', () => {
     expect(crcOf(Buffer.alloc(0)).isZero).toBe(true);
   });
 
-  it('is the same in one call, in pieces, and at any alignment', () => {
-    fc.assert(
+  it('is the same in one call, in pieces, and at any alignment', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 10_000 }), fc.nat(), fc.nat(7), (bytes, cut, off) => {
         const whole = crcOf(bytes).toString();
         const at = bytes.length === 0 ? 0 : cut % bytes.length;
@@ -46,8 +46,8 @@ describe('CRC-64 (Jones)', () => {
     );
   });
 
-  it('can be combined from the checksums of two parts', () => {
-    fc.assert(
+  it('can be combined from the checksums of two parts', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), fc.uint8Array({ maxLength: 3000 }), (a, b) => {
         const joined = crcOf(a);
         joined.append(crcOf(b), b.length);
@@ -59,13 +59,13 @@ describe('CRC-64 (Jones)', () => {
 });
 
 describe('LZF', () => {
-  it('round-trips any input', () => {
+  it('round-trips any input', async () => {
     const repetitive = fc
       .array(fc.constantFrom('abc', 'abcd', 'x', '\0\0\0\0', 'something longer, '), {
         maxLength: 3000,
       })
       .map((parts) => Buffer.from(parts.join('')));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(repetitive, fc.uint8Array({ maxLength: 2000 })), (bytes) => {
         const small = compress(bytes);
         if (bytes.length === 0) return;
@@ -105,8 +105,8 @@ describe('LZF', () => {
     expect(out.toString()).toBe('abcabccccccccccc'.slice(0, 16));
   });
 
-  it('never writes outside the output range, whatever the input', () => {
-    fc.assert(
+  it('never writes outside the output range, whatever the input', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), fc.nat(100), (bytes, size) => {
         const out = Buffer.alloc(size + 8, 0xaa);
         lzfDecompress(bytes, 0, bytes.length, out, 4, size);

@@ -1,12 +1,12 @@
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { crc32, findFlippedBit } from '../../src/persistence/crc32.js';
 
 const inputs = fc.uint8Array({ minLength: 1, maxLength: 600, size: 'max' });
 
-test('CRC-32 equals that of gzip, however the input is split', () => {
-  fc.assert(
+test('CRC-32 equals that of gzip, however the input is split', async () => {
+  await fc.assert(
     fc.property(inputs, fc.nat(), (bytes, n) => {
       const at = n % bytes.length;
       const expected = gzipSync(bytes).subarray(-8).readInt32LE();
@@ -15,8 +15,8 @@ test('CRC-32 equals that of gzip, however the input is split', () => {
   );
 });
 
-test('a flipped bit is located from the two checksums', () => {
-  fc.assert(
+test('a flipped bit is located from the two checksums', async () => {
+  await fc.assert(
     fc.property(inputs, fc.nat(), fc.nat(7), (bytes, n, bit) => {
       const { length } = bytes;
       const before = crc32(bytes, 0, length);

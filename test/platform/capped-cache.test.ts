@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CappedCache } from '../../src/platform/capped-cache.js';
 
@@ -31,9 +31,9 @@ test('a full cache follows a new set of keys', () => {
   expect(hitRatio(cache, CAP / 2, 'new')).toBe(1);
 });
 
-test('it counts its weight, keeps its cap, and returns no outdated value', () => {
+test('it counts its weight, keeps its cap, and returns no outdated value', async () => {
   const offers = fc.array(fc.tuple(fc.nat(9), fc.integer({ min: 1, max: 120 })), { minLength: 50 });
-  fc.assert(
+  await fc.assert(
     fc.property(offers, (all) => {
       const cache = new CappedCache(CAP, (_, value) => value);
       for (const [key, value] of all) {

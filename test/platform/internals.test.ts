@@ -99,6 +99,6 @@ test('open sockets are listed, with internals also those from before the watch',
   expect([earlier, later].map((one) => watch.list().includes(one))).toEqual([USES_INTERNALS, true]);
 });
 
-test.runIf('createZstdDecompress' in zlib)('a Zstandard stream has a native handle', () => {
+test('a Zstandard stream has a native handle', () => {
   expect(zlibHandleOf(kept(zlib.createZstdDecompress())) !== undefined).toBe(USES_INTERNALS);
 });

@@ -11,7 +11,7 @@ const OLDEST = '0.5.0';
 
 export const RELEASES = namedReleases().filter(({ version }) => isAtLeast(version, OLDEST));
 
-/** Gives the current suite a folder with the files of a commit, and today's node_modules. */
+/** Gives the current suite a folder with the files of a commit, and its packages. */
 export function checkout(commit: string): (...path: string[]) => string {
   let folder: string;
   beforeAll(() => {

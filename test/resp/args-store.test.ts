@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Args } from '../../src/resp/args.js';
 import { ArgsStore } from '../../src/resp/args-store.js';
 
-it('ArgsStore copies requests of any size, also after clear()', () => {
+it('ArgsStore copies requests of any size, also after clear()', async () => {
   const store = new ArgsStore();
   const lengths = fc.array(fc.nat(50), { minLength: 1, maxLength: 40, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(lengths, { maxLength: 40, size: 'max' }), (all) => {
       store.clear();
       const requests = all.map((own, i) => own.map((length, k) => ''.padEnd(length, `${i}:${k}`)));

@@ -1,5 +1,5 @@
 /** Long replies use pooled blocks. No client may receive another's bytes. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { REPLY_BLOCK_BYTES } from '../../src/resp/reply-blocks.js';
 import { ReplyWriter } from '../../src/resp/reply-writer.js';
@@ -23,7 +23,7 @@ function writeArray(
   return Buffer.concat(parts);
 }
 
-test('replies stay intact until they are sent, in this turn or the next', () => {
+test('replies stay intact until they are sent, in this turn or the next', async () => {
   const length = fc.oneof(fc.nat(50), fc.nat(20_000), fc.nat(400_000));
   const turn = fc.array(fc.tuple(fc.array(length, { maxLength: 4 }), fc.boolean()), {
     maxLength: 4,
@@ -48,7 +48,7 @@ test('replies stay intact until they are sent, in this turn or the next', () => 
       reply.rewind();
     }
   });
-  fc.assert(property, { seed: 28, numRuns: 60 });
+  await fc.assert(property, { seed: 28, numRuns: 60 });
 });
 
 test('long replies reuse the blocks of replies already sent', () => {

@@ -3,7 +3,7 @@
  * byte, and byte by byte, and must give the same requests, at the same byte, and the same error.
  */
 import { equal, ok } from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { INLINE_MAX_SIZE, RequestProgress, RequestReader } from '../../src/resp/request-reader.js';
 
@@ -470,8 +470,8 @@ describe('for any bytes', () => {
   const arg = fc.uint8Array({ maxLength: 150 }).map((a) => Buffer.from(a));
   const request = fc.array(arg, { minLength: 1, maxLength: 12 });
 
-  it('requests are parsed as sent, however they are split', () => {
-    fc.assert(
+  it('requests are parsed as sent, however they are split', async () => {
+    await fc.assert(
       fc.property(
         fc.array(request, { maxLength: 8 }),
         fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1, maxLength: 40 }),
@@ -485,12 +485,12 @@ describe('for any bytes', () => {
     );
   });
 
-  it('the outcome does not depend on where they are split', () => {
+  it('the outcome does not depend on where they are split', async () => {
     const token = fc.constantFrom(
       ...['*', '$', '1', '2', '0', '-', '\r\n', '\r', '\n', '\0', 'a', ' ', '"', "'", '\\'],
       ...['*1\r\n', '*2\r\n', '$1\r\na\r\n', '$3\r\nSET\r\n', '$10\r\n0123456789\r\n', 'PING\r\n'],
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(token, { maxLength: 40 }).map((tokens) => tokens.join('')),
         fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1 }),

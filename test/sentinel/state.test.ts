@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DIRECTIVE_NAMES, DirectiveError } from '../../src/sentinel/directives.js';
 import { A, B, C, MY_ID, masterInfo, OTHER_ID, Rig, replicaInfo, watching } from './rig.js';
@@ -197,7 +197,7 @@ const word = fc.oneof(
   fc.string(),
 );
 
-test('the config file stays parsable after arbitrary hello messages and replies', () => {
+test('the config file stays parsable after arbitrary hello messages and replies', async () => {
   const hello = fc.tuple(
     ...[B, '1', OTHER_ID, '3', 'm', C, '1', '2'].map((right) =>
       fc.oneof({ weight: 4, arbitrary: fc.constant(right) }, word),
@@ -211,19 +211,23 @@ test('the config file stays parsable after arbitrary hello messages and replies'
     word.map((text) => new Error(text)),
     fc.constant(null),
   );
-  const property = fc.property(fc.array(hello), fc.infiniteStream(answer), (hellos, answers) => {
-    const rig = watching();
-    rig.answer = () => answers.next().value;
-    for (const fields of hellos) {
-      rig.state.hellos.hear(fields.join());
-      rig.pass(3000, 500);
-    }
-    expect(new Rig(...rig.file).file).toEqual(rig.file);
-  });
-  fc.assert(property, { seed: 26, numRuns: 150 });
+  const property = fc.property(
+    fc.array(hello),
+    fc.iterator(answer, { minLength: Number.POSITIVE_INFINITY }),
+    (hellos, answers) => {
+      const rig = watching();
+      rig.answer = () => answers.next().value;
+      for (const fields of hellos) {
+        rig.state.hellos.hear(fields.join());
+        rig.pass(3000, 500);
+      }
+      expect(new Rig(...rig.file).file).toEqual(rig.file);
+    },
+  );
+  await fc.assert(property, { seed: 26, numRuns: 150 });
 });
 
-test('any Sentinel directive is accepted, or rejected with its position', () => {
+test('any Sentinel directive is accepted, or rejected with its position', async () => {
   const property = fc.property(
     fc.constantFrom(...DIRECTIVE_NAMES),
     fc.array(word, { maxLength: 3 }),
@@ -236,5 +240,5 @@ test('any Sentinel directive is accepted, or rejected with its position', () => 
       }
     },
   );
-  fc.assert(property, { seed: 26, numRuns: 1000 });
+  await fc.assert(property, { seed: 26, numRuns: 1000 });
 });

@@ -1,5 +1,5 @@
 /** Seeded doubles of all kinds, and the ways to spell them, for tests of parsing and formatting. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const BITS = new DataView(new ArrayBuffer(8));
 
@@ -13,7 +13,7 @@ function neighbour(n: number, steps: number): number {
 const between = (min: number, max: number) => fc.integer({ min, max });
 
 /** The edge cases, and `count` random doubles. None is NaN. */
-export function sampleDoubles(count: number): number[] {
+export async function sampleDoubles(count: number): Promise<number[]> {
   const edges = [0, -0, Infinity, -Infinity, Number.MIN_VALUE, Number.MAX_VALUE];
   for (let steps = -2; steps <= 2; steps++) {
     for (let power = -25; power <= 25; power++) edges.push(neighbour(Number(`1e${power}`), steps));
@@ -30,11 +30,11 @@ export function sampleDoubles(count: number): number[] {
     fc.tuple(fc.integer(), fc.nat(30)).map(([n, power]) => n / 2 ** power),
     fc.double({ noNaN: true }),
   );
-  return [...edges, ...fc.sample(fc.noBias(any), count)];
+  return [...edges, ...(await fc.sample(fc.noBias(any), { numRuns: count }))];
 }
 
 /** Decimal and hexadecimal numbers, with ties and extreme exponents, and malformed ones. */
-export function sampleSpellings(count: number): string[] {
+export function sampleSpellings(count: number): Promise<string[]> {
   const patterns = [
     /^[+-]?\d{0,12}\.?\d{0,25}$/,
     /^-?\d{0,3}\.?\d{1,22}[eE][+-]?[0-3]?\d{1,2}$/,
@@ -42,5 +42,7 @@ export function sampleSpellings(count: number): string[] {
     /^0x[1248f]\.[0f]{12}[01248c]{2}0{0,6}1?p-?(10)?\d{2}$/,
     /^(0x|inf|INITY|[01.ep+-]){1,5}$/,
   ];
-  return fc.sample(fc.noBias(fc.oneof(...patterns.map((p) => fc.stringMatching(p)))), count);
+  return fc.sample(fc.noBias(fc.oneof(...patterns.map((p) => fc.stringMatching(p)))), {
+    numRuns: count,
+  });
 }

@@ -5,7 +5,7 @@
  * `TEST_SEED` selects other cases.
  */
 import { createHash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach } from 'vitest';
 import { seeded } from './seeded.js';
 

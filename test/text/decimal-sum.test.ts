@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DecimalSum } from '../../src/text/decimal-sum.js';
 import { addLongDouble, formatLongDouble, parseLongDouble } from '../../src/text/longdouble.js';
@@ -34,8 +34,8 @@ const decimal = fc
   );
 
 describe('The fast path for decimal sums', () => {
-  it('equals the long double sum, or declines', () => {
-    fc.assert(
+  it('equals the long double sum, or declines', async () => {
+    await fc.assert(
       fc.property(decimal, decimal, (a, b) => ['', exact(a, b)].includes(quick(a, b))),
       { seed: 1, numRuns: 5000 },
     );

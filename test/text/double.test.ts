@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   DOUBLE_TEXT,
@@ -99,8 +99,8 @@ describe('parseDouble', () => {
     expect(parseDouble(new Uint8Array(0), 0, 0)).toBeNaN();
   });
 
-  it('reads back what JavaScript prints', () => {
-    fc.assert(
+  it('reads back what JavaScript prints', async () => {
+    await fc.assert(
       fc.property(ordinary, (n) => {
         const text = Number.isFinite(n) ? (Object.is(n, -0) ? '-0' : String(n)) : `${n}`;
         expect(parse(text)).toBe(n);
@@ -115,9 +115,9 @@ describe('parseDouble', () => {
     return `${digits.slice(0, cut)}.${digits.slice(cut)}`;
   }
 
-  it('reads decimals of any length to the nearest double', () => {
+  it('reads decimals of any length to the nearest double', async () => {
     const digits = fc.nat(21).chain((count) => fc.bigInt(0n, 10n ** BigInt(count)));
-    fc.assert(
+    await fc.assert(
       fc.property(digits, fc.nat(24), (n, places) => {
         const text = decimal(n, places);
         expect(parse(text)).toBe(Number(text));
@@ -126,9 +126,9 @@ describe('parseDouble', () => {
     );
   });
 
-  it('rounds decimals at and near the midpoint of two doubles to the nearest', () => {
+  it('rounds decimals at and near the midpoint of two doubles to the nearest', async () => {
     // An odd 54-bit number is a midpoint, and remains one when divided by a power of two.
-    fc.assert(
+    await fc.assert(
       fc.property(fc.bigInt(2n ** 52n, 2n ** 53n - 1n), fc.nat(5), fc.nat(2), (n, halvings, by) => {
         const middle = (2n * n + 1n) * 5n ** BigInt(halvings) + BigInt(by) - 1n;
         const text = decimal(middle, halvings);
@@ -188,16 +188,16 @@ describe('formatDouble', () => {
     expect(formatDouble(n)).toBe(text);
   });
 
-  it('prints what reads back as the same double', () => {
-    fc.assert(
+  it('prints what reads back as the same double', async () => {
+    await fc.assert(
       fc.property(ordinary, (n) => {
         expect(parse(formatDouble(n))).toBe(n);
       }),
     );
   });
 
-  it('prints scores with up to four decimals as they were typed', () => {
-    fc.assert(
+  it('prints scores with up to four decimals as they were typed', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: -655_360_000, max: 655_360_000 }), (n) => {
         expect(formatDouble(n / 1e4)).toBe(Object.is(n / 1e4, -0) ? '-0' : String(n / 1e4));
       }),
@@ -206,8 +206,8 @@ describe('formatDouble', () => {
 });
 
 describe('formatDouble17g', () => {
-  it('has the same text as printDouble17g', () => {
-    const doubles = sampleDoubles(10_000);
+  it('has the same text as printDouble17g', async () => {
+    const doubles = await sampleDoubles(10_000);
     const written = doubles.map((n) => DOUBLE_TEXT.toString('latin1', 0, printDouble17g(n)));
     expect(written).toEqual(doubles.map(formatDouble17g));
   });
@@ -235,8 +235,8 @@ describe('formatDouble17g', () => {
     expect(formatDouble17g(n)).toBe(text);
   });
 
-  it('prints what reads back as the same double', () => {
-    fc.assert(
+  it('prints what reads back as the same double', async () => {
+    await fc.assert(
       fc.property(ordinary, (n) => {
         expect(parse(formatDouble17g(n))).toBe(n);
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatG } from '../../src/text/format-g.js';
 
@@ -27,8 +27,8 @@ describe('formatG', () => {
     expect(formatG(n, digits)).toBe(text);
   });
 
-  it('prints 17 digits so that they read back as the same number', () => {
-    fc.assert(
+  it('prints 17 digits so that they read back as the same number', async () => {
+    await fc.assert(
       fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (n) => {
         expect(Number(formatG(n, 17))).toBe(n);
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { globMatch, globMatchText, isPlainPattern } from '../../src/text/glob.js';
 import { cpuMs } from '../support/work-time.js';
@@ -84,7 +84,7 @@ describe('globMatch', () => {
     expect(globMatch(Buffer.from(''), text, 2, 0)).toBe(true);
   });
 
-  it('agrees with a regular expression made of the same elements', () => {
+  it('agrees with a regular expression made of the same elements', async () => {
     const element = fc.constantFrom(
       ['*', '[^]*'],
       ['?', '[^]'],
@@ -96,7 +96,7 @@ describe('globMatch', () => {
       ['[a-c]', '[a-c]'],
     );
     const text = fc.string({ unit: fc.constantFrom(...'abc*'), minLength: 1, maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(element, { maxLength: 8 }), text, (elements, subject) => {
         const pattern = elements.map(([glob]) => glob).join('');
         const regex = new RegExp(`^${elements.map(([, source]) => source).join('')}$`);
@@ -106,9 +106,9 @@ describe('globMatch', () => {
     );
   });
 
-  it('takes any bytes as a pattern without failing', () => {
+  it('takes any bytes as a pattern without failing', async () => {
     const bytes = fc.uint8Array({ maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, bytes, fc.boolean(), (pattern, text, nocase) => {
         expect(typeof globMatch(pattern, text, 0, text.length, nocase)).toBe('boolean');
       }),

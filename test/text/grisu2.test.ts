@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DecimalDigits } from '../../src/text/decimal-digits.js';
 import { grisu2 as runGrisu2 } from '../../src/text/grisu2.js';
@@ -74,8 +74,8 @@ function powerOfTen(tens: number): { significand: bigint; exponent: number } {
 describe('grisu2', () => {
   const positive = fc.double({ min: 0, minExcluded: true, noNaN: true, noDefaultInfinity: true });
 
-  it('gives the digits of the plain algorithm, for any double', () => {
-    fc.assert(
+  it('gives the digits of the plain algorithm, for any double', async () => {
+    await fc.assert(
       fc.property(positive, (n) => {
         expect(grisu2(n)).toEqual(plainGrisu2(n));
       }),
@@ -92,13 +92,13 @@ describe('grisu2', () => {
     }
   });
 
-  it('is only skipped where the shortcut finds the same digits', () => {
-    const sizes = sampleDoubles(30_000).filter((n) => n > 0 && n < Infinity);
+  it('is only skipped where the shortcut finds the same digits', async () => {
+    const sizes = (await sampleDoubles(30_000)).filter((n) => n > 0 && n < Infinity);
     expect(sizes.map((n) => found((into) => into.findShort(n)))).toEqual(sizes.map(grisu2));
   });
 
-  it('reads back as the same double', () => {
-    fc.assert(
+  it('reads back as the same double', async () => {
+    await fc.assert(
       fc.property(positive, (n) => {
         const { digits, exponent } = grisu2(n);
         expect(Number(`${digits}e${exponent}`)).toBe(n);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   clampToInt64,
@@ -86,17 +86,17 @@ describe('reading integers', () => {
     }
   });
 
-  it('reads back every int64', () => {
-    fc.assert(fc.property(anyInt64, (value) => expectParsed(String(value))));
+  it('reads back every int64', async () => {
+    await fc.assert(fc.property(anyInt64, (value) => expectParsed(String(value))));
   });
 
-  it('agrees with the rules on any text of digits and their neighbours', () => {
+  it('agrees with the rules on any text of digits and their neighbours', async () => {
     const char = fc.constantFrom(...'0123456789-+/: ');
-    fc.assert(fc.property(fc.string({ unit: char, maxLength: 24 }), expectParsed));
+    await fc.assert(fc.property(fc.string({ unit: char, maxLength: 24 }), expectParsed));
   });
 
-  it('agrees with the rules close to the limits', () => {
-    fc.assert(
+  it('agrees with the rules close to the limits', async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: -1000n, max: 1000n }), fc.boolean(), (delta, isLow) =>
         expectParsed(String((isLow ? INT64_MIN : INT64_MAX) + delta)),
       ),
@@ -128,9 +128,9 @@ describe('writing integers', () => {
     expect(integerLength(n)).toBe(end - 2);
   }
 
-  it('writes every safe integer as JavaScript spells it, and nothing around it', () => {
-    fc.assert(fc.property(anySafe, expectWritten));
-    fc.assert(fc.property(fc.integer(), expectWritten));
+  it('writes every safe integer as JavaScript spells it, and nothing around it', async () => {
+    await fc.assert(fc.property(anySafe, expectWritten));
+    await fc.assert(fc.property(fc.integer(), expectWritten));
   });
 
   it('is right on both sides of every power of ten and of two', () => {

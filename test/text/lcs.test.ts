@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type LcsMatch,
@@ -84,11 +84,11 @@ describe('longestCommonSubsequence', () => {
     }
   });
 
-  it('gives the length, bytes and runs that the full table gives', () => {
+  it('gives the length, bytes and runs that the full table gives', async () => {
     const few = fc.uint8Array({ max: 3, maxLength: 100 });
     const many = fc.uint8Array({ maxLength: 100 });
-    fc.assert(fc.property(few, few, expectAsTable), { numRuns: 300 });
-    fc.assert(fc.property(many, many, expectAsTable));
+    await fc.assert(fc.property(few, few, expectAsTable), { numRuns: 300 });
+    await fc.assert(fc.property(many, many, expectAsTable));
   });
 });
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   addLongDouble,
@@ -102,18 +102,18 @@ describe('INCRBYFLOAT', () => {
     expect(increment(value, by)).toBe(answer);
   });
 
-  it('adds integers of up to 63 bits exactly', () => {
+  it('adds integers of up to 63 bits exactly', async () => {
     const integer = fc.bigInt({ min: -(2n ** 62n), max: 2n ** 62n });
-    fc.assert(
+    await fc.assert(
       fc.property(integer, integer, (a, b) => {
         expect(increment(`${a}`, `${b}`)).toBe(`${a + b}`);
       }),
     );
   });
 
-  it('adds short decimals without visible rounding error', () => {
+  it('adds short decimals without visible rounding error', async () => {
     const cents = fc.integer({ min: -1_000_000_000, max: 1_000_000_000 });
-    fc.assert(
+    await fc.assert(
       fc.property(cents, cents, (a, b) => {
         const sum = Number(((a + b) / 1000).toFixed(3));
         // Beyond 13 digits or so the 17th decimal shows what binary can't hold.
@@ -126,8 +126,8 @@ describe('INCRBYFLOAT', () => {
     );
   });
 
-  it('gives what reads back and prints the same', () => {
-    fc.assert(
+  it('gives what reads back and prints the same', async () => {
+    await fc.assert(
       fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (n) => {
         const once = increment(`${n}`, '0');
         expect(increment(once, '0')).toBe(once);
@@ -135,9 +135,9 @@ describe('INCRBYFLOAT', () => {
     );
   });
 
-  it('does not depend on the order', () => {
+  it('does not depend on the order', async () => {
     const text = fc.double({ noNaN: true }).map((n) => `${n}`);
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, (a, b) => {
         expect(increment(a, b)).toBe(increment(b, a));
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatMemory, humanBytes, parseMemory } from '../../src/text/memory-units.js';
 
@@ -50,9 +50,9 @@ describe('formatMemory', () => {
     expect(formatMemory(bytes)).toBe(text);
   });
 
-  it('writes what parseMemory reads back', () => {
+  it('writes what parseMemory reads back', async () => {
     const amount = fc.tuple(fc.nat(1_000_000), fc.constantFrom(1, 1024, 2 ** 20, 2 ** 30));
-    fc.assert(
+    await fc.assert(
       fc.property(amount, ([count, unit]) => {
         expect(parseMemory(formatMemory(count * unit))).toBe(BigInt(count * unit));
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { quoteBytes, splitArgs } from '../../src/text/quote.js';
 
@@ -56,8 +56,8 @@ describe('splitArgs', () => {
     ]);
   });
 
-  it('reads back whatever quoteBytes wrote', () => {
-    fc.assert(
+  it('reads back whatever quoteBytes wrote', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array()), (list) => {
         const line = list.map(quoteBytes).join(' ');
         expect(splitArgs(line)).toEqual(list);
@@ -65,8 +65,8 @@ describe('splitArgs', () => {
     );
   });
 
-  it('accepts any bytes without throwing, and never returns more bytes than it got', () => {
-    fc.assert(
+  it('accepts any bytes without throwing, and never returns more bytes than it got', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), (line) => {
         const total = splitArgs(line)?.reduce((sum, word) => sum + word.length, 0) ?? 0;
         expect(total).toBeLessThanOrEqual(line.length);

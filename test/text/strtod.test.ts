@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { NumberReader, strtod } from '../../src/text/strtod.js';
 
@@ -56,10 +56,10 @@ describe('strtod', () => {
     expect(read(`0.${'0'.repeat(5000)}1e5000`)[0]).toBe(0.1);
   });
 
-  it('gives the same result incrementally as in one call', () => {
+  it('gives the same result incrementally as in one call', async () => {
     const parts = fc.constantFrom('1', '0', '9', '.', 'e', '-', '+', '0x', 'f', 'p', 'inf', 'nan');
     const texts = fc.array(parts, { maxLength: 12 }).map((list) => list.join(''));
-    fc.assert(
+    await fc.assert(
       fc.property(texts, fc.integer({ min: 1, max: 5 }), (text, piece) => {
         const whole = read(text);
         reader.begin(text, 0);

@@ -7,7 +7,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { Args } from '../../src/resp/args.js';
 import { type CheckResult, checkAof } from '../support/check-tools.js';
@@ -122,8 +122,8 @@ describe.skipIf(
   lacks(redisRequirement()) ||
     lacks({ isMet: REAL !== undefined, needs: 'redis-check-aof next to redis-server' }),
 )('respd-check-aof compared with redis-check-aof', () => {
-  test('valid and corrupt files get the same report', () => {
-    fc.assert(
+  test('valid and corrupt files get the same report', async () => {
+    await fc.assert(
       fc.property(content, (bytes) => {
         write('a.aof', bytes);
         expectSame(['a.aof']);
@@ -132,8 +132,8 @@ describe.skipIf(
     );
   });
 
-  test('--fix leaves the same file', () => {
-    fc.assert(
+  test('--fix leaves the same file', async () => {
+    await fc.assert(
       fc.property(content, fc.constantFrom('y\n', 'Y', 'n\n', ''), (bytes, answer) => {
         write('a.aof', bytes);
         const mine = comparable(ours(['--fix', 'a.aof'], answer));
@@ -146,8 +146,8 @@ describe.skipIf(
     );
   });
 
-  test('--truncate-to-timestamp leaves the same file', () => {
-    fc.assert(
+  test('--truncate-to-timestamp leaves the same file', async () => {
+    await fc.assert(
       fc.property(content, fc.integer({ min: -1, max: 300 }), (bytes, seconds) => {
         const args = ['--truncate-to-timestamp', String(seconds), 'a.aof'];
         write('a.aof', bytes);
@@ -195,8 +195,8 @@ describe.skipIf(
     }
   });
 
-  test('all files of a manifest are checked, and --fix repairs only the last', () => {
-    fc.assert(
+  test('all files of a manifest are checked, and --fix repairs only the last', async () => {
+    await fc.assert(
       fc.property(
         fc.array(content, { minLength: 1, maxLength: 3 }),
         fc.boolean(),
@@ -220,7 +220,7 @@ describe.skipIf(
     );
   });
 
-  test('valid and corrupt manifests get the same report', () => {
+  test('valid and corrupt manifests get the same report', async () => {
     const line = fc.oneof(
       fc
         .tuple(
@@ -247,7 +247,7 @@ describe.skipIf(
     );
     write('f0', command('SET', 'a', 'b'));
     write('f1', command('DEL', 'a'));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(line, { maxLength: 4 }), (lines) => {
         // 7.0 and 7.2 differ in which other files they detect as manifests.
         fc.pre(lines[0]?.startsWith('file') ?? true);

@@ -20,7 +20,9 @@ const PASSWORD_WARNING =
 /** Runs the client as this process. */
 export async function runClientProcess(args: readonly string[], program: Program): Promise<void> {
   // EPIPE is normal, as in `respd cli MONITOR | head`.
-  process.stdout.on('error', ({ code }) => process.exit(code === 'EPIPE' ? 0 : 1));
+  process.stdout.on('error', ({ code }: NodeJS.ErrnoException) =>
+    process.exit(code === 'EPIPE' ? 0 : 1),
+  );
   process.exitCode = await runClient(args, program, process);
 }
 

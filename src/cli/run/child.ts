@@ -10,7 +10,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
-import crossSpawn from 'cross-spawn';
+import { spawn as crossSpawn } from 'cross-spawn';
 import { inheritedStdio } from '../../platform/inherited-stdio.js';
 import { onDemand } from '../../platform/on-demand.js';
 import { systemErrorText } from '../../text/system-error.js';

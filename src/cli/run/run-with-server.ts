@@ -20,9 +20,8 @@ import {
 import { joinDirectory } from '../../library/remote/directory.js';
 import { announcePrivateServer } from '../../library/remote/private-servers.js';
 import { forgetWarnings } from '../../library/remote/run-warnings.js';
-import { clearTimeout, setImmediate, setTimeout } from '../../platform/timers.js';
+import { clearTimeout, setTimeout } from '../../platform/timers.js';
 import { writeAddresses } from '../addresses-file.js';
-import { delayOptimizing } from '../compiler.js';
 import { onParentExit } from '../parent-watch.js';
 import { COPY_WINDOW_MS } from '../repeated-signal.js';
 import { UsageError } from '../usage-error.js';
@@ -57,8 +56,6 @@ export async function runWithServer(args: readonly string[], hasCommand: boolean
     ? undefined
     : new Promise((done) => process.on('SIGINT', done).on('SIGTERM', done));
   const server = await start(options, hasCommand);
-  // Later, because Node.js loads its own modules more slowly once a flag has changed.
-  setImmediate(() => delayOptimizing(true));
   const prefix = args.slice(0, -command.length);
   let outcome: Outcome = 0;
   if (stopped === undefined) outcome = await runCommand(command, server, options, prefix);

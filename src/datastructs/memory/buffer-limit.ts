@@ -1,6 +1,6 @@
 /**
- * The largest Buffer that a value may occupy: the limit of Node.js 20. Later versions allow 2^53
- * bytes, but data written on one supported version must load on all of them.
+ * The largest Buffer that a value may occupy. Node.js allows 2^53 bytes, but no release of respd
+ * has stored more than 4 GiB in one.
  */
 import { constants } from 'node:buffer';
 

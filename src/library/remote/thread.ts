@@ -38,7 +38,7 @@ export async function startThread(plan: Plan): Promise<Hosted> {
   let failure: Error | undefined;
   const exited = new Promise((resolve) => worker.once('exit', resolve));
   const descriptor = await new Promise<Descriptor>((resolve, reject) => {
-    worker.on('error', (error) => {
+    worker.on('error', (error: Error) => {
       failure = error;
       warnApplication(`The thread of a respd server has failed: ${error.stack}`);
     });

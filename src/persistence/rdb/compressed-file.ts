@@ -6,7 +6,7 @@
  * The libraries decode a frame only as a whole or asynchronously, and the commands of an AOF may
  * follow it. So the frame is split into its blocks here, and the libraries decode one at a time.
  */
-import zlib from 'node:zlib';
+import { createZstdDecompress, zstdDecompressSync } from 'node:zlib';
 import { decompressBlock } from 'lz4js';
 import { hash as xxh32 } from 'lz4js/xxh32.js';
 import { zlibHandleOf } from '../../platform/zlib-handle.js';
@@ -26,17 +26,9 @@ const ZstdFlag = { Checksum: 4, SingleSegment: 32 } as const;
 /** The type of a block that repeats one byte. */
 const ZSTD_RUN = 1;
 const ZSTD_OUTPUT_BYTES = 128 * 1024;
-const NO_ZSTD =
-  'the file is compressed with Zstandard, which needs Node.js 22.15 or later. To decompress it ' +
-  'instead, run: tail -c +8 FILE | zstd -d';
 
 /** Yields how many bytes it needs, and receives them. They are valid until the next yield. */
 type Parser<Result = void> = Generator<number, Result, Buffer>;
-
-const { createZstdDecompress, zstdDecompressSync } = zlib as {
-  createZstdDecompress?(): zlib.Unzip;
-  zstdDecompressSync?(frame: Buffer): Buffer;
-};
 
 export class CompressedFile {
   readonly input = new RdbInput(undefined, false);
@@ -97,8 +89,7 @@ export class CompressedFile {
   }
 
   private *zstd(): Parser {
-    const stream = createZstdDecompress?.().on('error', () => {});
-    if (stream === undefined) throw this.input.unsupported(NO_ZSTD);
+    const stream = createZstdDecompress().on('error', () => {});
     const handle = zlibHandleOf(stream);
     if (handle === undefined) return this.emit(yield* this.zstdAtOnce());
     const { native, unused } = handle;
@@ -123,7 +114,7 @@ export class CompressedFile {
     const parts: Buffer[] = [];
     yield* zstdFrame((bytes) => parts.push(Buffer.from(bytes)));
     try {
-      return zstdDecompressSync!(Buffer.concat(parts));
+      return zstdDecompressSync(Buffer.concat(parts));
     } catch (error) {
       throw this.input.fault(`Zstandard: ${(error as Error).message}`);
     }

@@ -77,7 +77,7 @@ const realm: Realm = Object.isFrozen(Error)
 function frames(limit: number): NodeJS.CallSite[] {
   const { Error: errors } = realm;
   const { prepareStackTrace, stackTraceLimit } = errors;
-  // Early releases of Node.js 20 have no such property, and must not be left with one.
+  // Another realm has no such property, and must not be left with one.
   const hadHook = Object.hasOwn(errors, 'prepareStackTrace');
   const holder: { stack?: unknown } = new realm.Object() as object;
   try {

@@ -5,8 +5,7 @@
  * cause of a failure: the given password is always hashed, and compared with all of the user's
  * digests.
  */
-import { timingSafeEqual } from 'node:crypto';
-import { hashOnce } from '../../platform/hash-once.js';
+import { hash, timingSafeEqual } from 'node:crypto';
 import { USER_FLAGS, type UserFlag } from '../api/acl.js';
 import type { AclUser } from '../api/client.js';
 import { Permission } from './patterns.js';
@@ -120,7 +119,7 @@ const DIGEST_BYTES = 32;
 
 /** The stored form of a password. */
 export function passwordDigest(password: Uint8Array, digest = Buffer.alloc(DIGEST_BYTES)): Buffer {
-  digest.write(hashOnce('sha256', password), 'latin1');
+  digest.write(hash('sha256', password, 'binary'), 'latin1');
   return digest;
 }
 

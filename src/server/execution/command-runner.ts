@@ -92,7 +92,7 @@ export class CommandRunner {
 function isOutOfMemory(error: unknown): boolean {
   if (error instanceof ArenaFullError || isStringTooLong(error)) return true;
   if (!(error instanceof RangeError)) return false;
-  // V8's error has only a message. Since Node.js 24, `Buffer.allocUnsafe` throws one with a code.
+  // V8's error has only a message. `Buffer.allocUnsafe` throws one with a code.
   const { code, message } = error as NodeJS.ErrnoException;
   return code === 'ERR_MEMORY_ALLOCATION_FAILED' || message.includes('allocation failed');
 }

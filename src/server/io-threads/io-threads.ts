@@ -24,7 +24,7 @@ const DEATHS_PERIOD_MS = 60_000;
 /** Whether this version of Node.js can transfer a socket to another thread. */
 export function handsOverSockets(version: string): boolean {
   const [major = 0, minor = 0] = version.split('.').map(Number);
-  return major > 26 || (major === 26 && minor >= 6) || (major === 24 && minor >= 20);
+  return major > 26 || (major === 26 && minor >= 6);
 }
 
 export class IoThreads implements SocketThreads {
@@ -45,7 +45,7 @@ export class IoThreads implements SocketThreads {
   async start(count: number): Promise<void> {
     if (!IS_NODE || process.platform === 'win32' || !handsOverSockets(process.versions.node)) {
       this.parts.log.warning(
-        `io-threads ${count} needs Node.js 26.6 or later, or 24.20 or a later 24, and not Windows. ` +
+        `io-threads ${count} needs Node.js 26.6 or later, and not Windows. ` +
           'One thread serves all clients.',
       );
       return;

@@ -1,5 +1,5 @@
 /** The parts of `respd cli` that need no terminal. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { complete, hint } from '../../../src/app/command-help.js';
 import { parseClientOptions } from '../../../src/cli/client/client-options.js';
@@ -48,18 +48,14 @@ test('corrupt replies at worst close the connection', async () => {
   const damage = fc.array(fc.tuple(fc.nat(whole.length - 1), fc.constantFrom(...whole)), {
     maxLength: 4,
   });
-  const property = fc.asyncProperty(
-    damage,
-    fc.integer({ min: 1, max: 40 }),
-    async (changes, size) => {
-      const bytes = Buffer.from(whole);
-      for (const [at, byte] of changes) bytes[at] = byte;
-      for (const reply of await read(bytes, size)) {
-        expect(readableReply(reply)).not.toContain('\x1b');
-        JSON.parse(jsonReply(reply));
-      }
-    },
-  );
+  const property = fc.property(damage, fc.integer({ min: 1, max: 40 }), async (changes, size) => {
+    const bytes = Buffer.from(whole);
+    for (const [at, byte] of changes) bytes[at] = byte;
+    for (const reply of await read(bytes, size)) {
+      expect(readableReply(reply)).not.toContain('\x1b');
+      JSON.parse(jsonReply(reply));
+    }
+  });
   await fc.assert(property, { seed: 1, numRuns: 300 });
 });
 

@@ -1,5 +1,5 @@
 /** Cluster bus packets: encoding round trips, and malformed input. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodePacket, encodePacket, packetLength } from '../../../src/cluster/bus/codec.js';
 import type { Header, Packet } from '../../../src/cluster/bus/packet.js';
@@ -86,8 +86,8 @@ const packet: fc.Arbitrary<Packet> = fc.oneof(
   fc.record({ type: fc.constant('update' as const), header, node: id, configEpoch: number, slots }),
 );
 
-test('a cluster bus packet decodes to what was encoded', () => {
-  fc.assert(
+test('a cluster bus packet decodes to what was encoded', async () => {
+  await fc.assert(
     fc.property(packet, (written) => {
       const buf = encodePacket(written);
       expect(packetLength(buf, 0)).toBe(buf.length);
@@ -98,8 +98,8 @@ test('a cluster bus packet decodes to what was encoded', () => {
 });
 
 describe('malformed cluster bus packets', () => {
-  test('never make the decoder throw', () => {
-    fc.assert(
+  test('never make the decoder throw', async () => {
+    await fc.assert(
       fc.property(
         packet,
         fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 4 }),
@@ -123,11 +123,11 @@ describe('malformed cluster bus packets', () => {
   });
 });
 
-test('a PUBLISH whose lengths add up only in 32 bits is rejected (Valkey 3972)', () => {
+test('a PUBLISH whose lengths add up only in 32 bits is rejected (Valkey 3972)', async () => {
   const [channel, message] = [Buffer.from('c'), Buffer.from('m')];
   const encoded = encodePacket({
     type: 'publish',
-    header: fc.sample(header, 1)[0]!,
+    header: (await fc.sample(header, { numRuns: 1 }))[0]!,
     channel,
     message,
   });

@@ -1,5 +1,5 @@
 /** The wire format of CLUSTER PEER: its bytes, round trips, and damaged input. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeSummary } from '../../../src/cluster/definitions/summary.js';
 import { decode, encode, VERSION } from '../../../src/cluster/fan-out/codec.js';
@@ -40,8 +40,8 @@ test.each([
   expect(decode(hex(`5201${bytes}`))).toEqual(value);
 });
 
-test('a value survives a round trip, and no truncated message is accepted', () => {
-  fc.assert(
+test('a value survives a round trip, and no truncated message is accepted', async () => {
+  await fc.assert(
     fc.property(values, fc.nat(), (value, cut) => {
       const message = encode([value], VERSION);
       expect(decode(message)).toEqual([value]);
@@ -64,9 +64,9 @@ test.each([
   expect(decode(hex(bytes))).toBeUndefined();
 });
 
-test('fuzzing: a damaged message is refused, or has the shape that its reader relies on', () => {
+test('fuzzing: a damaged message is refused, or has the shape that its reader relies on', async () => {
   const edits = fc.array(fc.tuple(fc.nat(), fc.oneof(fc.nat(15), fc.nat(255))), { maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom<unknown>(SUMMARY, ORDER, ANSWER), edits, (value, changes) => {
       const message = encode(value, VERSION);
       for (const [at, byte] of changes) message[at % message.length] = byte;

@@ -24,7 +24,9 @@ const call = ({ server }: RespdNode, line: string) => server.call(...(line.split
 
 test('a cluster client gets the sum of all shards', async () => {
   const { cluster } = await start();
-  const redis = new Cluster([{ host: '127.0.0.1', port: cluster.masters[0].port }]);
+  const redis = new Cluster([{ host: '127.0.0.1', port: cluster.masters[0].port }], {
+    redisOptions: { protocol: 2 },
+  });
   onTestFinished(() => redis.disconnect());
   for (let i = 0; i < 6; i++)
     expect(await redis.call('TS.MRANGE', SUM.split(' ').slice(1))).toEqual(sumOf(300));

@@ -1,5 +1,5 @@
 // @slow
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { arrayCommands } from '../../../src/commands/array/index.js';
 import { Arena } from '../../../src/datastructs/memory/arena.js';
@@ -105,7 +105,7 @@ function textAt(array: SparseArray, index: bigint) {
 /** Indexes change their representation at each of these powers. */
 const BASES = [0n, 2n ** 31n - 500n, 2n ** 32n - 500n, 2n ** 53n - 500n, LAST - 1099n];
 
-test.each(BASES)('SparseArray matches a Map under random changes from index %s', (base) => {
+test.each(BASES)('SparseArray matches a Map under random changes from index %s', async (base) => {
   const index = fc.bigInt(base, base + 900n);
   const step = fc.tuple(
     index,
@@ -115,7 +115,7 @@ test.each(BASES)('SparseArray matches a Map under random changes from index %s',
     index,
     fc.boolean(),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), (steps) => {
       const arena = new Arena({ debug: true });
       const array = new SparseArray(arena);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import {
   NUMBER_BITS,
@@ -58,8 +58,8 @@ function bitText(bytes: Uint8Array): string {
 }
 
 describe('bit fields', () => {
-  it('are read at any bit offset, with zeros past the end', () => {
-    fc.assert(
+  it('are read at any bit offset, with zeros past the end', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 20 }), anyBit, anyType, (bytes, bit, type) => {
         const digits = bitText(bytes).slice(bit, bit + type.bits);
         const expected = wrap(type, BigInt(`0b${digits}`));
@@ -72,9 +72,9 @@ describe('bit fields', () => {
     );
   });
 
-  it('are written without a change to their neighbours', () => {
+  it('are written without a change to their neighbours', async () => {
     const bytes = fc.uint8Array({ minLength: 25, maxLength: 25 });
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, anyBit, anyType, anyInt64, (before, bit, type, any) => {
         const value = wrap(type, any);
         const after = Uint8Array.from(before);
@@ -111,9 +111,9 @@ describe('BITFIELD', () => {
     expect(run('BITFIELD k')).toBe('*0\r\n');
   });
 
-  it('agrees with exact arithmetic on every type and overflow', () => {
+  it('agrees with exact arithmetic on every type and overflow', async () => {
     const overflow = fc.constantFrom('WRAP', 'SAT', 'FAIL');
-    fc.assert(
+    await fc.assert(
       fc.property(anyType, anyBit, anyInt64, anyInt64, overflow, (type, bit, start, by, how) => {
         const before = wrap(type, start);
         const [min, max] = limits(type);

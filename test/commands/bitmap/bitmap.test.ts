@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { bitmapCommands } from '../../../src/commands/bitmap/index.js';
 import { stringCommands } from '../../../src/commands/string/index.js';
@@ -63,9 +63,9 @@ describe('BITOP', () => {
     expect(clock()).toBe(100);
   });
 
-  it('agrees with a byte by byte model', () => {
+  it('agrees with a byte by byte model', async () => {
     const sources = fc.array(fc.uint8Array({ maxLength: 200 }), { minLength: 1, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(sources, fc.constantFrom('AND', 'OR', 'XOR', 'NOT'), (values, operation) => {
         const used = operation === 'NOT' ? values.slice(0, 1) : values;
         run('SET d old');
@@ -94,12 +94,12 @@ describe('BITOP', () => {
 });
 
 describe('BITCOUNT and BITPOS', () => {
-  it('agree with a bit by bit model', () => {
+  it('agree with a bit by bit model', async () => {
     const byte = fc.constantFrom(0, 0, 0, 255, 255, 255, 1, 0x5a);
     const value = fc.array(byte, { minLength: 1, maxLength: 300 });
     const end = fc.integer({ min: -2600, max: 2600 });
     const unit = fc.constantFrom('BIT', 'BYTE');
-    fc.assert(
+    await fc.assert(
       fc.property(value, end, end, unit, fc.constantFrom('0', '1'), (bytes, from, to, u, bit) => {
         run(['SET', 'k', Uint8Array.from(bytes)]);
         const bits = bytes.map((b) => b.toString(2).padStart(8, '0')).join('');

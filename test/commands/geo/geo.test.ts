@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { geoCommands } from '../../../src/commands/geo/index.js';
 import { stringCommands } from '../../../src/commands/string/index.js';
@@ -122,13 +122,13 @@ describe('GEOSEARCH', () => {
     expect(run('GEOSEARCH none FROMMEMBER Oslo BYRADIUS 1 m')).toBe('*0\r\n');
   });
 
-  it('finds the same members as a full scan, in both encodings', () => {
+  it('finds the same members as a full scan, in both encodings', async () => {
     const place = fc.tuple(
       fc.double({ min: -179, max: 179, noNaN: true }),
       fc.double({ min: -80, max: 80, noNaN: true }),
     );
     const places = fc.array(place, { minLength: 1, maxLength: 200 });
-    fc.assert(
+    await fc.assert(
       fc.property(places, place, fc.integer({ min: 1, max: 2_000_000 }), (members, at, radius) => {
         run('ZREMRANGEBYRANK s 0 -1');
         run(['GEOADD', 's', ...members.flatMap(([x, y], i) => [`${x}`, `${y}`, `m${i}`])]);

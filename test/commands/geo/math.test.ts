@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { cellsCovering } from '../../../src/commands/geo/cover.js';
 import { coordinateText, distanceText, errorText } from '../../../src/commands/geo/format.js';
@@ -42,8 +42,8 @@ describe('geohashes', () => {
     );
   });
 
-  it('interleave the bits of column and row', () => {
-    fc.assert(
+  it('interleave the bits of column and row', async () => {
+    await fc.assert(
       fc.property(anyLongitude, anyLatitude, (lon, lat) => {
         const { longitude, latitude } = geohash.cellOf(lon, lat, geohash.MAX_STEP);
         const exact = interleaved(BigInt(longitude), BigInt(latitude));
@@ -53,8 +53,8 @@ describe('geohashes', () => {
     );
   });
 
-  it('decode to the middle of the cell, which encodes to the same', () => {
-    fc.assert(
+  it('decode to the middle of the cell, which encodes to the same', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 2 ** 52 - 1 }), (score) => {
         geohash.decode(score);
         const { longitude, latitude } = geohash;
@@ -72,8 +72,8 @@ describe('geohashes', () => {
     expect([geohash.longitude, geohash.latitude]).toEqual([180, geohash.LATITUDE_MAX]);
   });
 
-  it('of any score decode to valid coordinates', () => {
-    fc.assert(
+  it('of any score decode to valid coordinates', async () => {
+    await fc.assert(
       fc.property(fc.double({ noNaN: true }), (score) => {
         geohash.decode(score);
         expect(geohash.isOnMap(geohash.longitude, geohash.latitude)).toBe(true);
@@ -81,10 +81,10 @@ describe('geohashes', () => {
     );
   });
 
-  it('have neighbours that wrap around the world', () => {
+  it('have neighbours that wrap around the world', async () => {
     const cell = { longitude: 3, latitude: 0, step: 2 };
     expect(geohash.neighbour(cell, 1, -1)).toEqual({ longitude: 0, latitude: 3, step: 2 });
-    fc.assert(
+    await fc.assert(
       fc.property(anyLongitude, anyLatitude, fc.integer({ min: 2, max: 26 }), (lon, lat, step) => {
         const here = geohash.cellOf(lon, lat, step);
         const back = geohash.neighbour(geohash.neighbour(here, 1, -1), -1, 1);
@@ -95,8 +95,8 @@ describe('geohashes', () => {
     );
   });
 
-  it('of a cell are in one range of scores', () => {
-    fc.assert(
+  it('of a cell are in one range of scores', async () => {
+    await fc.assert(
       fc.property(
         fc.double({ min: -180, max: 179.99, noNaN: true }),
         fc.double({ min: -85, max: 85, noNaN: true }),
@@ -118,9 +118,9 @@ describe('geohashes', () => {
 });
 
 describe('trigonometry', () => {
-  it('is rounded correctly', () => {
+  it('is rounded correctly', async () => {
     const angle = fc.double({ min: 1e-6, max: 3.14, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(angle, (x) => {
         const [s, c] = exactSinCos(x);
         expect(sin(x)).toBe(s);
@@ -130,8 +130,8 @@ describe('trigonometry', () => {
     );
   });
 
-  it('computes asin to within one ULP', () => {
-    fc.assert(
+  it('computes asin to within one ULP', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 1e-6, max: 0.99, noNaN: true }), (y) => {
         const x = asin(y);
         const ulp = 2 ** (Math.floor(Math.log2(x)) - 52);
@@ -153,8 +153,8 @@ describe('distances', () => {
     expect(distance(lon1, lat1, lon1, lat1)).toBe(0);
   });
 
-  it('are the same both ways, and at most half around the Earth', () => {
-    fc.assert(
+  it('are the same both ways, and at most half around the Earth', async () => {
+    await fc.assert(
       fc.property(anyLongitude, anyLatitude, anyLongitude, anyLatitude, (x1, y1, x2, y2) => {
         const there = distance(x1, y1, x2, y2);
         if (Number.isNaN(there)) return;
@@ -173,8 +173,8 @@ describe('a shape', () => {
   /** Points anywhere, and points near the centre. */
   const offset = fc.oneof(fc.constant(undefined), fc.double({ min: -0.2, max: 0.2, noNaN: true }));
 
-  it('contains exactly the points within its distance, even across the poles and the date line', () => {
-    fc.assert(
+  it('contains exactly the points within its distance, even across the poles and the date line', async () => {
+    await fc.assert(
       fc.property(
         fc.tuple(anyLongitude, anyLatitude, anyLongitude, anyLatitude),
         fc.tuple(size, size, offset, offset),
@@ -199,8 +199,8 @@ describe('the cells that cover a shape', () => {
   const size = fc.double({ min: 0, max: 500_000, noNaN: true });
   const turn = fc.double({ min: -1, max: 1, noNaN: true });
 
-  it('contain every point within it', () => {
-    fc.assert(
+  it('contain every point within it', async () => {
+    await fc.assert(
       fc.property(lon, lat, size, size, turn, turn, fc.boolean(), (x, y, a, b, dx, dy, isBox) => {
         const place = { longitude: x, latitude: y };
         const shape = isBox ? box(place, 2 * a, 2 * b, 1) : circle(place, a, 1);
@@ -218,8 +218,8 @@ describe('the cells that cover a shape', () => {
     );
   });
 
-  it('are at most nine, the middle one first', () => {
-    fc.assert(
+  it('are at most nine, the middle one first', async () => {
+    await fc.assert(
       fc.property(anyLongitude, anyLatitude, fc.double({ min: 0, noNaN: true }), (x, y, radius) => {
         const cells = cellsCovering(circle({ longitude: x, latitude: y }, radius, 1));
         expect(cells.length).toBeLessThanOrEqual(9);
@@ -230,13 +230,13 @@ describe('the cells that cover a shape', () => {
 });
 
 describe('GEO number formatting', () => {
-  it('gives coordinates 17 decimals, ties to even, without trailing zeros', () => {
+  it('gives coordinates 17 decimals, ties to even, without trailing zeros', async () => {
     expect(coordinateText(-0)).toBe('0');
     expect(coordinateText(-180)).toBe('-180');
     expect(coordinateText(3 / 2 ** 18)).toBe('0.00001144409179688');
     expect(coordinateText(1 / 2 ** 18)).toBe('0.00000381469726562');
     const dyadic = fc.integer({ min: -(2 ** 30), max: 2 ** 30 }).map((n) => n / 2 ** 22);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(anyLongitude, dyadic), (degrees) => {
         const exact = parseLongDouble(degrees === 0 ? '0' : degrees.toFixed(100));
         // Numbers too small for 100 decimals, of which nothing would be left.
@@ -289,9 +289,9 @@ function rounded(value: bigint): number {
   return Number(value) / 2 ** Number(BITS);
 }
 
-it('DecimalSum formats nearly all coordinates, and as coordinateText does', () => {
+it('DecimalSum formats nearly all coordinates, and as coordinateText does', async () => {
   const sum = new DecimalSum();
-  const all = sampleDoubles(10_000).filter((n) => Math.abs(n) <= 180);
+  const all = (await sampleDoubles(10_000)).filter((n) => Math.abs(n) <= 180);
   const taken = all.filter((n) => sum.format(n) > 0);
   expect(taken.length).toBeGreaterThan(0.95 * all.length);
   expect(taken.map((n) => sum.text.toString('latin1', 0, sum.format(n)))).toEqual(

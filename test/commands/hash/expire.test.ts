@@ -360,8 +360,8 @@ const request = fc.oneof(
 const time = fc.constantFrom(0, 0, 0, 1, 3, 10);
 
 describe('hashes with field TTLs', () => {
-  it('answer, notify and propagate the same in every encoding', () => {
-    fc.assert(
+  it('answer, notify and propagate the same in every encoding', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(request, time), { maxLength: 40 }), (requests) => {
         const rigs = [
           new HandlerRig(COMMANDS),

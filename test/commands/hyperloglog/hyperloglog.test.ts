@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { hyperloglogCommands } from '../../../src/commands/hyperloglog/index.js';
 import { stringCommands } from '../../../src/commands/string/index.js';
@@ -67,13 +67,13 @@ describe('PFADD', () => {
 });
 
 describe('PFCOUNT and PFMERGE', () => {
-  it('are within the error of the count of distinct elements', () => {
+  it('are within the error of the count of distinct elements', async () => {
     const element = fc.integer({ min: 0, max: 3000 }).map(String);
     const lists = fc.array(fc.array(element, { minLength: 1, maxLength: 300 }), {
       minLength: 1,
       maxLength: 4,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(lists, (sets) => {
         const keys = sets.map((_, i) => `k${i}`);
         for (const key of keys) rig.run(['SET', key, '']);
@@ -120,8 +120,8 @@ describe('corrupted bytes', () => {
     expect(rig.run('PFCOUNT d')).toBe(WRONG);
   });
 
-  it('in the registers cause no error other than -INVALIDOBJ', () => {
-    fc.assert(
+  it('in the registers cause no error other than -INVALIDOBJ', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 40 }), (tail) => {
         rig.run('GETDEL k');
         rig.run('PFADD k a');

@@ -1,5 +1,5 @@
 /** Unions, intersections and differences beside a model, as their results pass through each encoding. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Opened } from '../../support/opened.js';
 
@@ -31,5 +31,5 @@ test('one result after another has each of its members once', async () => {
     }
     expect(server.call('SUNIONCARD', keys.length, ...keys)).toBe(expected.SUNION.length);
   });
-  fc.assert(property, { seed: 1, numRuns: 150 });
+  await fc.assert(property, { seed: 1, numRuns: 150 });
 });

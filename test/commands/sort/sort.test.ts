@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { hashCommands } from '../../../src/commands/hash/index.js';
 import { listCommands } from '../../../src/commands/list/index.js';
@@ -78,10 +78,10 @@ describe('SORT', () => {
     expect(run('SORT m')).toBe(NOT_NUMERIC);
   });
 
-  it('agrees with a sort of the whole, whatever part LIMIT takes', () => {
+  it('agrees with a sort of the whole, whatever part LIMIT takes', async () => {
     const numbers = fc.array(fc.integer({ min: -50, max: 50 }), { minLength: 1, maxLength: 100 });
     const bound = fc.integer({ min: -3, max: 110 });
-    fc.assert(
+    await fc.assert(
       fc.property(numbers, bound, bound, fc.boolean(), (values, start, count, isDescending) => {
         run('LTRIM l 1 0');
         run(['RPUSH', 'l', ...values.map(String)]);
@@ -231,8 +231,8 @@ describe('STORE', () => {
 });
 
 describe('the table of elements', () => {
-  it('holds any number of strings', () => {
-    fc.assert(
+  it('holds any number of strings', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 300 }), (texts) => {
         const table = new ByteTable();
         for (const [i, text] of texts.entries()) expect(table.add(text, 0, text.length)).toBe(i);

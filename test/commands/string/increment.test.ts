@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { stringCommands } from '../../../src/commands/string/index.js';
 import { HandlerRig, RIG_START_MS } from '../../support/handler-rig.js';
@@ -56,7 +56,7 @@ describe('INCR, DECR, INCRBY and DECRBY', () => {
     expect(rig.encoding('k')).toBe('int');
   });
 
-  it('equal 64-bit arithmetic for any value and step', () => {
+  it('equal 64-bit arithmetic for any value and step', async () => {
     const edge = fc.bigInt(-20n, 20n);
     const near = (center: bigint) => edge.map((d) => center + d);
     const int64 = fc
@@ -70,7 +70,7 @@ describe('INCR, DECR, INCRBY and DECRBY', () => {
         fc.nat(18).chain((digits) => near(10n ** BigInt(digits))),
       )
       .filter((n) => n >= MIN && n <= MAX);
-    fc.assert(
+    await fc.assert(
       fc.property(int64, int64, fc.boolean(), (value, step, isDecrement) => {
         run(`SET k ${value}`);
         const reply = run(`${isDecrement ? 'DECRBY' : 'INCRBY'} k ${step}`);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { stringCommands } from '../../../src/commands/string/index.js';
 import { HandlerRig, RIG_START_MS } from '../../support/handler-rig.js';
@@ -154,14 +154,14 @@ describe('APPEND', () => {
 });
 
 describe('a string that grows', () => {
-  it('equals a model through any appends, overwrites and reads', () => {
+  it('equals a model through any appends, overwrites and reads', async () => {
     const piece = fc.string({ maxLength: 6000, unit: 'binary-ascii' });
     const step = fc.oneof(
       fc.record({ append: piece }),
       fc.record({ offset: fc.nat(9000), set: piece }),
       fc.record({ expire: fc.boolean() }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(piece, fc.array(step, { maxLength: 12 }), (first, steps) => {
         rig = new HandlerRig(stringCommands);
         run(['SET', 'k', first]);

@@ -59,7 +59,7 @@ describe('the keyed hash', () => {
     });
   });
 
-  it('is HalfSipHash-1-3 for every key, offset and length', () => {
+  it('is HalfSipHash-1-3 for every key, offset and length', async () => {
     const property = fc.property(
       fc.integer(),
       fc.integer(),
@@ -73,7 +73,7 @@ describe('the keyed hash', () => {
           expect(new SipHasher(k0, k1).hash(each, off, data.length)).toBe(expected);
       },
     );
-    fc.assert(property, { numRuns: 2000 });
+    await fc.assert(property, { numRuns: 2000 });
   });
 
   it('differs from key to key', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { hashElement, hashedIndex, hashedRank } from '../../../src/datastructs/hyperloglog/hash.js';
 import {
@@ -78,10 +78,10 @@ function hashModel(bytes: Uint8Array): bigint {
 }
 
 describe('the hash of an element', () => {
-  it('is MurmurHash64A, of which 14 bits name a register and the rest counts zeros', () => {
+  it('is MurmurHash64A, of which 14 bits name a register and the rest counts zeros', async () => {
     const long = [200, 9000].map((maxLength) => fc.uint8Array({ maxLength, size: 'max' }));
     const element = fc.oneof({ arbitrary: fc.uint8Array({ maxLength: 40 }), weight: 8 }, ...long);
-    fc.assert(
+    await fc.assert(
       fc.property(element, fc.nat(7), (bytes, shift) => {
         const framed = Uint8Array.from([...new Uint8Array(shift).fill(0xff), ...bytes, 0xff]);
         hashElement(framed, shift, bytes.length);
@@ -101,8 +101,8 @@ describe('registers', () => {
   const changes = fc.array(fc.tuple(index, fc.integer({ min: 1, max: 51 })), { maxLength: 200 });
   const small = fc.array(fc.tuple(index, fc.integer({ min: 1, max: 32 })), { maxLength: 200 });
 
-  it('are six bits each, and do not overlap', () => {
-    fc.assert(
+  it('are six bits each, and do not overlap', async () => {
+    await fc.assert(
       fc.property(changes, (sets) => {
         const dense = new Uint8Array(DENSE_BYTES);
         const model = new Uint8Array(REGISTERS);
@@ -120,8 +120,8 @@ describe('registers', () => {
     );
   });
 
-  it('are only ever raised, whatever the encoding', () => {
-    fc.assert(
+  it('are only ever raised, whatever the encoding', async () => {
+    await fc.assert(
       fc.property(changes, fc.constantFrom(0, 40, SPARSE_MAX), (sets, sparseMax) => {
         const hll = opened();
         const model = new Uint8Array(REGISTERS);
@@ -141,8 +141,8 @@ describe('registers', () => {
     );
   });
 
-  it('are the same after a sparse string was made dense', () => {
-    fc.assert(
+  it('are the same after a sparse string was made dense', async () => {
+    await fc.assert(
       fc.property(small, (sets) => {
         const hll = opened();
         for (const [i, value] of sets) hll.set(i, value, SPARSE_MAX);
@@ -188,9 +188,9 @@ describe('the estimate', () => {
     },
   );
 
-  it('does not depend on order, nor on repetition, nor on the encoding', () => {
+  it('does not depend on order, nor on repetition, nor on the encoding', async () => {
     const item = fc.uint8Array({ maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(item, { maxLength: 60 }), (items) => {
         const once = registersOf(bytesOf(added(items)));
         const again = registersOf(bytesOf(added([...items, ...items].reverse(), 0)));
@@ -231,9 +231,9 @@ describe('corrupt bytes', () => {
     expect(ok(dense)).toBe(false);
   });
 
-  it('in sparse runs are detected by count, merge and conversion alike', () => {
+  it('in sparse runs are detected by count, merge and conversion alike', async () => {
     const runs = fc.uint8Array({ maxLength: 30 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         runs,
         fc.nat(REGISTERS - 1),

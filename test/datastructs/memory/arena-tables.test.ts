@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Arena } from '../../../src/datastructs/memory/arena.js';
 import { bytesInArena, bytesOutsideArena } from '../../../src/datastructs/memory/arena-tables.js';
 
 describe('a table in an arena', () => {
-  it('keeps its content as it grows and moves, in small steps of whole records', () => {
+  it('keeps its content as it grows and moves, in small steps of whole records', async () => {
     const moves = fc.array(fc.boolean(), { maxLength: 22, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(3, 4, 32),
         fc.integer({ min: 8, max: 256 }),

@@ -84,7 +84,7 @@ const sizes = fc.oneof(
 );
 
 describe('an arena', () => {
-  it('keeps every block intact through any allocations and frees', () => {
+  it('keeps every block intact through any allocations and frees', async () => {
     const step = fc.oneof(
       { weight: 3, arbitrary: fc.record({ size: sizes, times: fc.integer({ min: 1, max: 40 }) }) },
       {
@@ -92,7 +92,7 @@ describe('an arena', () => {
         arbitrary: fc.record({ pick: fc.nat(), times: fc.integer({ min: 1, max: 60 }) }),
       },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
         const model = new Model();
         for (const s of steps) {
@@ -158,9 +158,9 @@ describe('an arena', () => {
     expect(model.arena.touchedBytes).toBeLessThan(13e6);
   });
 
-  it('puts two sizes in one class exactly when their blocks are the same size', () => {
+  it('puts two sizes in one class exactly when their blocks are the same size', async () => {
     const both = fc.tuple(sizes, sizes);
-    fc.assert(
+    await fc.assert(
       fc.property(both, ([a, b]) => {
         expect(sameClass(a, b)).toBe(blockBytes(a) === blockBytes(b));
       }),

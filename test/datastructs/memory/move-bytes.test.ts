@@ -17,8 +17,8 @@ const length = fc.nat(130);
 const short = fc.uint8Array({ maxLength: 4, max: 3 });
 
 describe('bytes', () => {
-  it('compare like memcmp after a common prefix of any length', () => {
-    fc.assert(
+  it('compare like memcmp after a common prefix of any length', async () => {
+    await fc.assert(
       fc.property(bytes, length, short, short, (common, len, x, y) => {
         const a = Uint8Array.of(9, ...common.subarray(0, len), ...x, 9);
         const b = Uint8Array.of(1, 1, ...common.subarray(0, len), ...y, 1);
@@ -28,8 +28,8 @@ describe('bytes', () => {
     );
   });
 
-  it('move within a buffer like memmove, even if the ranges overlap', () => {
-    fc.assert(
+  it('move within a buffer like memmove, even if the ranges overlap', async () => {
+    await fc.assert(
       fc.property(bytes, place, place, length, (buf, to, from, len) => {
         const expected = Uint8Array.from(buf);
         expected.set(buf.slice(from, from + len), to);
@@ -39,8 +39,8 @@ describe('bytes', () => {
     );
   });
 
-  it('are copied to another buffer without touching their neighbours', () => {
-    fc.assert(
+  it('are copied to another buffer without touching their neighbours', async () => {
+    await fc.assert(
       fc.property(bytes, place, place, length, (source, from, to, len) => {
         const target = new Uint8Array(200);
         copyBytes(source, from, len, target, to);
@@ -52,8 +52,8 @@ describe('bytes', () => {
     );
   });
 
-  it('compare like memcmp, with a prefix before the longer string', () => {
-    fc.assert(
+  it('compare like memcmp, with a prefix before the longer string', async () => {
+    await fc.assert(
       fc.property(short, short, (a, b) => {
         const order = compareBytes(a, 0, a.length, b, 0, b.length);
         expect(Math.sign(order)).toBe(Buffer.compare(a, b));
@@ -84,8 +84,8 @@ describe.each([
   ['a view and a plain array', withView, plain],
   ['a plain array and a view', plain, withView],
   ['plain arrays', plain, plain],
-])('between %s, at every length and alignment', (_, wrapA, wrapB) => {
-  const [content] = fc.sample(fc.uint8Array({ minLength: 180, maxLength: 180 }), { seed: 1 });
+])('between %s, at every length and alignment', async (_, wrapA, wrapB) => {
+  const [content] = await fc.sample(fc.uint8Array({ minLength: 180, maxLength: 180 }), { seed: 1 });
 
   /** Each range ends with its buffer, so that a read beyond it fails. */
   function* ranges() {

@@ -177,8 +177,8 @@ const SETTINGS: [string, Settings][] = [
 ];
 
 describe.each(SETTINGS)('a quicklist of %s', (_, settings) => {
-  it('holds what an array would after any changes, and leaks no memory', () => {
-    fc.assert(
+  it('holds what an array would after any changes, and leaks no memory', async () => {
+    await fc.assert(
       fc.property(fc.array(STEP, { maxLength: 30 }), (steps) => {
         const model = new Model(settings);
         for (const step of steps) apply(model, step);

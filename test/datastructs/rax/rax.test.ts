@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Arena } from '../../../src/datastructs/memory/arena.js';
 import { RaxIterator } from '../../../src/datastructs/rax/iterator.js';
@@ -56,13 +56,13 @@ function nodesOf(keys: readonly string[]): number {
 }
 
 describe('a radix tree', () => {
-  it('holds what a map holds, in the order of its keys, and frees every block', () => {
+  it('holds what a map holds, in the order of its keys, and frees every block', async () => {
     const step = fc.oneof(
       { weight: 5, arbitrary: fc.tuple(fc.constant('set' as const), key, fc.nat(2 ** 31 - 1)) },
       { weight: 2, arbitrary: fc.tuple(fc.constant('add' as const), key, fc.nat(100)) },
       { weight: 4, arbitrary: fc.tuple(fc.constant('remove' as const), key, fc.constant(0)) },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
         const arena = new Arena({ debug: true });
         const rax = new Rax(arena);
@@ -95,8 +95,8 @@ describe('a radix tree', () => {
     );
   });
 
-  it('seeks to a key or its neighbours, and iterates from there to both ends', () => {
-    fc.assert(
+  it('seeks to a key or its neighbours, and iterates from there to both ends', async () => {
+    await fc.assert(
       fc.property(fc.array(key, { maxLength: 40 }), key, (names, wanted) => {
         const rax = new Rax(new Arena({ debug: true }));
         const model = new Map(names.map((name, i) => [name, i]));
@@ -142,8 +142,8 @@ describe('a radix tree', () => {
     expect([it.next(), it.valid]).toEqual([false, false]);
   });
 
-  it('moves and is copied to another arena with all its nodes', () => {
-    fc.assert(
+  it('moves and is copied to another arena with all its nodes', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(key, { maxLength: 60 }), (names) => {
         const [shared, own] = [new Arena({ debug: true }), new Arena({ debug: true })];
         const rax = new Rax(shared);

@@ -1,5 +1,5 @@
 /** The kernels for bitmaps, HyperLogLog, CRC-64, LZF, LCS and time series against their scalar twins. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { countOnes } from '../../../src/commands/bitmap/bits.js';
 import { combineInto, OPERATIONS } from '../../../src/commands/bitmap/combine.js';
@@ -34,8 +34,8 @@ const HAS_SIMD = process.env['RESPD_SIMD'] !== '0';
 /** The kernels are not used for so few bytes. */
 const SHORT = 250;
 
-function forSeeds(numRuns: number, check: (random: Random) => void): void {
-  fc.assert(
+function forSeeds(numRuns: number, check: (random: Random) => void): Promise<void> {
+  return fc.assert(
     fc.property(fc.noShrink(fc.nat()), (seed) => check(seeded(seed))),
     { seed: 1, numRuns },
   );
@@ -59,8 +59,8 @@ test('kernels start once, and only after enough data', () => {
 });
 
 describe('bitmaps', () => {
-  test('a range of bits has as many ones as its short parts', () => {
-    forSeeds(30, (random) => {
+  test('a range of bits has as many ones as its short parts', async () => {
+    await forSeeds(30, (random) => {
       const bytes = noise(random);
       const off = random(Math.min(bytes.length, 9));
       const to = Math.max(0, 8 * (bytes.length - off) - 1 - random(20));
@@ -72,21 +72,24 @@ describe('bitmaps', () => {
     });
   });
 
-  test.each(OPERATIONS)('%s of long strings equals that of their short parts', (operation) => {
-    forSeeds(4, (random) => {
-      const whole = (buf: Uint8Array) => ({ buf, off: 0, len: buf.length });
-      const sourceCount = operation === 'NOT' ? 1 : 3 + random(2);
-      const sources = Array.from({ length: sourceCount }, () => noise(random));
-      const expected = new Uint8Array(Math.max(...sources.map(({ length }) => length)));
-      for (let at = 0; at < expected.length; at += SHORT) {
-        const part = (bytes: Uint8Array) => bytes.subarray(at, at + SHORT);
-        combineInto(part(expected), operation, sources.map(part).map(whole));
-      }
-      const result = sources.find(({ length }) => length === expected.length)!;
-      combineInto(result, operation, sources.map(whole));
-      expectSame(result, expected);
-    });
-  });
+  test.each(OPERATIONS)(
+    '%s of long strings equals that of their short parts',
+    async (operation) => {
+      await forSeeds(4, (random) => {
+        const whole = (buf: Uint8Array) => ({ buf, off: 0, len: buf.length });
+        const sourceCount = operation === 'NOT' ? 1 : 3 + random(2);
+        const sources = Array.from({ length: sourceCount }, () => noise(random));
+        const expected = new Uint8Array(Math.max(...sources.map(({ length }) => length)));
+        for (let at = 0; at < expected.length; at += SHORT) {
+          const part = (bytes: Uint8Array) => bytes.subarray(at, at + SHORT);
+          combineInto(part(expected), operation, sources.map(part).map(whole));
+        }
+        const result = sources.find(({ length }) => length === expected.length)!;
+        combineInto(result, operation, sources.map(whole));
+        expectSame(result, expected);
+      });
+    },
+  );
 });
 
 describe('dense HyperLogLogs', () => {
@@ -103,11 +106,11 @@ describe('dense HyperLogLogs', () => {
     return buf;
   }
 
-  test('merging, counting and packing equal the scalar code', () => {
+  test('merging, counting and packing equal the scalar code', async () => {
     // This starts the kernels.
     count(new Uint8Array(DENSE_BYTES), 0, DENSE_BYTES);
     expect(emptyRegisters().buffer.byteLength > REGISTERS).toBe(HAS_SIMD);
-    forSeeds(20, (random) => {
+    await forSeeds(20, (random) => {
       const [union, twin, off] = [emptyRegisters(), new Uint8Array(REGISTERS), random(17)];
       for (let n = random(2); n >= 0; n--) {
         const dense = denseAt(off, registersOf(random));
@@ -123,9 +126,9 @@ describe('dense HyperLogLogs', () => {
     });
   });
 
-  test.runIf(HAS_SIMD)('the histogram counts every register', () => {
+  test.runIf(HAS_SIMD)('the histogram counts every register', async () => {
     const kernels = startDenseKernels()!;
-    forSeeds(40, (random) => {
+    await forSeeds(40, (random) => {
       kernels.registers.set(registersOf(random));
       const expected = new Int32Array(64);
       for (const value of kernels.registers) expected[value]++;
@@ -151,9 +154,9 @@ describe('RDB files', () => {
     expect(rdbKernels.for(2 ** 30) !== undefined).toBe(HAS_SIMD);
   });
 
-  test('the CRC-64 of long data equals that of its short parts', () => {
+  test('the CRC-64 of long data equals that of its short parts', async () => {
     const [whole, inParts] = [new Crc64(), new Crc64()];
-    forSeeds(20, (random) => {
+    await forSeeds(20, (random) => {
       const bytes = noise(random);
       whole.update(bytes, 1, bytes.length - 1);
       for (let at = 1; at < bytes.length; at += SHORT)
@@ -162,8 +165,8 @@ describe('RDB files', () => {
     });
   });
 
-  test('LZF compresses to the same bytes, and gives up at the same limit', () => {
-    forSeeds(40, (random) => {
+  test('LZF compresses to the same bytes, and gives up at the same limit', async () => {
+    await forSeeds(40, (random) => {
       const bytes = compressible(random);
       const run = (compress: typeof lzfCompress, max: number) => {
         const out = new Uint8Array(3 + max);
@@ -175,8 +178,8 @@ describe('RDB files', () => {
     });
   });
 
-  test('LZF decompresses to the same bytes, and rejects the same damage', () => {
-    forSeeds(40, (random) => {
+  test('LZF decompresses to the same bytes, and rejects the same damage', async () => {
+    await forSeeds(40, (random) => {
       const bytes = compressible(random);
       const small = new Uint8Array(2 * bytes.length + 9);
       const len = scalarCompress(bytes, 0, bytes.length, small, 5, 2 * bytes.length);
@@ -211,7 +214,7 @@ describe('RDB files', () => {
   );
 });
 
-test.runIf(HAS_SIMD)('LCS finds the same subsequence', () => {
+test.runIf(HAS_SIMD)('LCS finds the same subsequence', async () => {
   const fast = startLcsKernels()!;
   const check = (random: Random, lengths: number[]) => {
     const alphabet = 1 << random(9);
@@ -223,7 +226,7 @@ test.runIf(HAS_SIMD)('LCS finds the same subsequence', () => {
     expect(found.matches).toEqual(expected.matches);
     expect(lcsLength(a, b, Infinity, fast)).toBe(expected.length);
   };
-  forSeeds(30, (random) => check(random, [1 + random(700), random(1000)]));
+  await forSeeds(30, (random) => check(random, [1 + random(700), random(1000)]));
   for (const lengths of [
     [32_768, 64],
     [32_769, 9],
@@ -233,8 +236,8 @@ test.runIf(HAS_SIMD)('LCS finds the same subsequence', () => {
     check(seeded(1), lengths);
 });
 
-test('a compressed chunk of a time series decodes to the same samples', () => {
-  forSeeds(30, (random) => {
+test('a compressed chunk of a time series decodes to the same samples', async () => {
+  await forSeeds(30, (random) => {
     const chunk = new CompressedChunk(2048 << random(6), 0);
     const bits = new Uint32Array(2);
     const values = [

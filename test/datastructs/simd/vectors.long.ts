@@ -1,5 +1,5 @@
 /** The SIMD distance kernels against their scalar twins, bit for bit. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { TWINS } from '../../../src/datastructs/vectors/kernels.js';
 import { VectorTable } from '../../../src/datastructs/vectors/vector-table.js';
@@ -10,7 +10,7 @@ test.each([
   ['squaredDistance', Float32Array],
   ['dotOfBytes', Int8Array],
   ['differingBits', Int32Array],
-] as const)('%s equals its twin, in small tables and across slabs', (kernel, type) => {
+] as const)('%s equals its twin, in small tables and across slabs', async (kernel, type) => {
   const size = fc.oneof(
     fc.tuple(fc.integer({ min: 1, max: 200 }), fc.constant(5)),
     fc.constantFrom([386, 700], [65_536, 20]),
@@ -45,7 +45,7 @@ test.each([
       }
     },
   );
-  fc.assert(property, { seed: 1, numRuns: 12 });
+  await fc.assert(property, { seed: 1, numRuns: 12 });
 });
 
 test.each([

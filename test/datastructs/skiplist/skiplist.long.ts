@@ -112,8 +112,8 @@ const steps = fc.array(
 );
 
 describe('a skip list', () => {
-  it('keeps members in order, both ways and by rank, through any changes', () => {
-    fc.assert(
+  it('keeps members in order, both ways and by rank, through any changes', async () => {
+    await fc.assert(
       fc.property(fc.integer(), steps, (seed, list) => {
         const model = new Model(seed);
         for (const step of list) {

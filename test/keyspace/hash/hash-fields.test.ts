@@ -268,17 +268,20 @@ describe('a hash', () => {
     ['a table', 0, 0, 'x'.repeat(5000)],
     ['a listpack that becomes a table in name', 6, 16, ''],
     ['a listpack that becomes a table', 6, 5000, 'x'.repeat(4000)],
-  ])('as %s holds what a Map would, including field TTLs', (_name, entries, longest, first) => {
-    fc.assert(
-      fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-        const model = new Model(entries, longest, first);
-        for (const each of steps) each(model);
-        model.check();
-        model.clear();
-      }),
-      { numRuns: 80 },
-    );
-  });
+  ])(
+    'as %s holds what a Map would, including field TTLs',
+    async (_name, entries, longest, first) => {
+      await fc.assert(
+        fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
+          const model = new Model(entries, longest, first);
+          for (const each of steps) each(model);
+          model.check();
+          model.clear();
+        }),
+        { numRuns: 80 },
+      );
+    },
+  );
 
   it('reports its encoding as Redis 7.4 does', () => {
     const model = new Model(2, 10);

@@ -76,8 +76,8 @@ const SETTINGS: [string, Settings][] = [
 const ELEMENT = fc.constantFrom('a', 'b', '7', '-1', '9007199254740993', 'a longer element', '');
 
 describe.each(SETTINGS)('a list kept as %s', (_, settings) => {
-  it('is walked in both directions from any index', () => {
-    fc.assert(
+  it('is walked in both directions from any index', async () => {
+    await fc.assert(
       fc.property(fc.array(ELEMENT, { minLength: 1, maxLength: 60 }), fc.nat(), (elements, at) => {
         const model = new Model(settings, elements);
         expect(model.elements()).toEqual(elements);
@@ -98,8 +98,8 @@ describe.each(SETTINGS)('a list kept as %s', (_, settings) => {
 
   it.each(['forwards', 'backwards'])(
     'removes matching elements while iterating %s',
-    (direction) => {
-      fc.assert(
+    async (direction) => {
+      await fc.assert(
         fc.property(
           fc.array(ELEMENT, { minLength: 1, maxLength: 60 }),
           ELEMENT,
@@ -128,8 +128,8 @@ describe.each(SETTINGS)('a list kept as %s', (_, settings) => {
     },
   );
 
-  it('finds each occurrence of an element', () => {
-    fc.assert(
+  it('finds each occurrence of an element', async () => {
+    await fc.assert(
       fc.property(fc.array(ELEMENT, { minLength: 20 }), ELEMENT, (some, wanted) => {
         const elements = ['9007199254740992', ...some];
         const model = new Model(settings, elements);
@@ -143,13 +143,13 @@ describe.each(SETTINGS)('a list kept as %s', (_, settings) => {
     );
   });
 
-  it('gets the same nodes from a push of many elements as from single pushes', () => {
+  it('gets the same nodes from a push of many elements as from single pushes', async () => {
     const element = fc.oneof(
       ELEMENT,
       fc.nat(900).map((n) => 'x'.repeat(n)),
     );
     const push = fc.tuple(fc.constantFrom(ListEnd.Head, ListEnd.Tail), fc.array(element));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(push, { minLength: 30 }), (pushes) => {
         const [whole, single] = [new Model(settings, []), new Model(settings, [])];
         for (const [end, elements] of pushes) {
@@ -166,8 +166,8 @@ describe.each(SETTINGS)('a list kept as %s', (_, settings) => {
     );
   });
 
-  it('inserts an element on either side of the cursor', () => {
-    fc.assert(
+  it('inserts an element on either side of the cursor', async () => {
+    await fc.assert(
       fc.property(
         fc.array(ELEMENT, { minLength: 1, maxLength: 40 }),
         fc.nat(),

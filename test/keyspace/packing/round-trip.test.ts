@@ -1,6 +1,6 @@
 // @slow
 /** Each packer keeps the extreme values of its fields: a packed key behaves like one that stays open. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { PACKERS } from '../../../src/keyspace/packing/packer.js';
 import { AGGREGATORS, ENCODINGS } from '../../../src/server/config/types/timeseries.js';
@@ -109,27 +109,23 @@ test('every packer keeps extreme values', async () => {
     const [create, change, show] = lists.map((list) => list.split('; '));
     const refused = new Set([...create, ...change, ...show]);
     const changes = fc.array(fc.oneof(...change.map(filled)), { minLength: 4, maxLength: 8 });
-    const history = fc.asyncProperty(
-      fc.tuple(...create.map(filled)),
-      changes,
-      async (first, rest) => {
-        const reads = show.map((line) => ({ template: line, line }));
-        const steps = [{ line: 'FLUSHALL' }, ...first, ...rest.flatMap((step) => [step, ...reads])];
-        const requests = steps.map(({ line }) => line.split(' '));
-        const [replies, wanted] = await Promise.all([
-          packed.pipeline(requests),
-          open.pipeline(requests),
-        ]);
-        for (const [i, { line, template }] of steps.entries()) {
-          expect(replies[i].raw.toString('latin1'), line).toBe(wanted[i].raw.toString('latin1'));
-          if (replies[i].reply.kind !== 'error') refused.delete(template);
-        }
-        expect(recount(packed.server.core.keyspace).faults).toEqual([]);
-        // A module's packers exist once it has been used.
-        for (const packer of PACKERS)
-          if (!spies.has(packer)) spies.set(packer, vi.spyOn(packer, 'unpack'));
-      },
-    );
+    const history = fc.property(fc.tuple(...create.map(filled)), changes, async (first, rest) => {
+      const reads = show.map((line) => ({ template: line, line }));
+      const steps = [{ line: 'FLUSHALL' }, ...first, ...rest.flatMap((step) => [step, ...reads])];
+      const requests = steps.map(({ line }) => line.split(' '));
+      const [replies, wanted] = await Promise.all([
+        packed.pipeline(requests),
+        open.pipeline(requests),
+      ]);
+      for (const [i, { line, template }] of steps.entries()) {
+        expect(replies[i].raw.toString('latin1'), line).toBe(wanted[i].raw.toString('latin1'));
+        if (replies[i].reply.kind !== 'error') refused.delete(template);
+      }
+      expect(recount(packed.server.core.keyspace).faults).toEqual([]);
+      // A module's packers exist once it has been used.
+      for (const packer of PACKERS)
+        if (!spies.has(packer)) spies.set(packer, vi.spyOn(packer, 'unpack'));
+    });
     await fc.assert(history, { numRuns: change.length * 15 });
     expect([...refused], type).toEqual([]);
   }

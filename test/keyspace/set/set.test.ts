@@ -94,8 +94,8 @@ describe.each([
   ['hashtable in a listpack', Kind.SetWide],
   ['hashtable', Kind.SetDict],
 ])('A set that begins as %s', (_, firstKind) => {
-  it('holds what it was given, and changes its encoding where Redis does', () => {
-    fc.assert(
+  it('holds what it was given, and changes its encoding where Redis does', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const db = database();
         const set = keySet(db, firstKind);
@@ -179,11 +179,11 @@ describe('A set that expects many members', () => {
 });
 
 describe('A small set that reports hashtable', () => {
-  it('becomes a table with a member or a byte too many, and stays one', () => {
+  it('becomes a table with a member or a byte too many, and stays one', async () => {
     const lengths = fc.constantFrom(11, 100, 300, WIDE_MAX_BYTES);
     const changes = fc.array(fc.tuple(fc.nat(399), fc.nat(5)), { maxLength: 200, size: 'max' });
     const causes = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(lengths, changes, (length, list) => {
         const db = database();
         const set = keySet(db, Kind.SetWide);

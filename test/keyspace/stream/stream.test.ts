@@ -87,12 +87,12 @@ describe('a stream', () => {
     { weight: 1, arbitrary: fc.record({ trimFrom: fc.nat(), approximate: fc.boolean() }) },
   );
 
-  it('holds the entries that a list holds, and frees every block', () => {
+  it('holds the entries that a list holds, and frees every block', async () => {
     const nodes = fc.record({
       entries: fc.constantFrom(0, 1, 3, 100),
       bytes: fc.constantFrom(0, 200),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         nodes,
         fc.array(change, { maxLength: 80 }),
@@ -213,7 +213,7 @@ describe('a stream', () => {
 });
 
 describe('a consumer group', () => {
-  it('has each pending entry in its own PEL and in that of one consumer', () => {
+  it('has each pending entry in its own PEL and in that of one consumer', async () => {
     const id = fc.bigInt(1n, 30n).map((n) => n << 64n);
     const who = fc.constantFrom('alice', 'bob', 'al');
     const act = fc.oneof(
@@ -222,7 +222,7 @@ describe('a consumer group', () => {
       fc.record({ drop: id }),
       fc.record({ leave: who }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(act, { maxLength: 60 }), (acts) => {
         const arena = new Arena({ debug: true });
         const stream = new Stream(arena);
@@ -289,8 +289,8 @@ describe('a stream ID', () => {
   );
   const id = fc.tuple(part, part).map(([ms, seq]) => (ms << 64n) | seq);
 
-  it('increments, decrements, compares and serializes correctly over all 128 bits', () => {
-    fc.assert(
+  it('increments, decrements, compares and serializes correctly over all 128 bits', async () => {
+    await fc.assert(
       fc.property(id, id, (a, b) => {
         expect(Math.sign(idOf(a).compare(idOf(b)))).toBe(a < b ? -1 : a > b ? 1 : 0);
         expect(Buffer.compare(keyOf(a), keyOf(b))).toBe(a < b ? -1 : a > b ? 1 : 0);

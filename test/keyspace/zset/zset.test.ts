@@ -168,8 +168,8 @@ describe.each([
   ['listpack that grows to a skiplist', 8],
   ['listpack that reports skiplist before it grows to one', 1],
 ])('a sorted set as a %s', (_name, entries) => {
-  it('keeps members in order, both ways and by rank, through any changes', () => {
-    fc.assert(
+  it('keeps members in order, both ways and by rank, through any changes', async () => {
+    await fc.assert(
       fc.property(steps, (list) => {
         const model = new Model(database(entries));
         for (const step of list) {
@@ -183,9 +183,9 @@ describe.each([
     );
   });
 
-  it('selects score ranges in both directions', () => {
+  it('selects score ranges in both directions', async () => {
     const flags = fc.tuple(fc.boolean(), fc.boolean(), fc.boolean());
-    fc.assert(
+    await fc.assert(
       fc.property(pairs, scores, scores, flags, (list, min, max, [minEx, maxEx, reversed]) => {
         const model = new Model(database(entries));
         for (const { member, score } of list) model.set(member, score);
@@ -202,9 +202,9 @@ describe.each([
     );
   });
 
-  it('selects lexicographic ranges in both directions', () => {
+  it('selects lexicographic ranges in both directions', async () => {
     const list = fc.array(members, { maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(list, bounds, bounds, fc.boolean(), (names, min, max, reversed) => {
         const model = new Model(database(entries));
         for (const member of names) model.set(member, 0);
@@ -301,12 +301,12 @@ describe('the encoding of a sorted set', () => {
     long.check();
   });
 
-  it('preserves long members and the sign of zero while it is packed, and beyond', () => {
+  it('preserves long members and the sign of zero while it is packed, and beyond', async () => {
     const member = fc.tuple(fc.nat(11), fc.constantFrom(65, 130, 12_000));
     const score = fc.oneof(scores, fc.constant(-0));
     const changes = fc.array(fc.tuple(member, score, fc.nat(4)), { maxLength: 25 });
     const kinds = new Set<number>();
-    fc.assert(
+    await fc.assert(
       fc.property(changes, (list) => {
         const model = new Model(database());
         for (const [[n, length], score, action] of list) {

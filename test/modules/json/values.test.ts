@@ -1,5 +1,5 @@
 // @slow
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createClient } from 'redis';
 import { describe, expect, test } from 'vitest';
 import { Arena } from '../../../src/datastructs/memory/arena.js';
@@ -38,12 +38,12 @@ function* damaged(text: string): Generator<string> {
 }
 
 describe('the JSON and JSONPath parsers', () => {
-  test('round-trip any value', () => {
+  test('round-trip any value', async () => {
     const stringUnit = fc.constantFrom(...'au"\\/\n\0é€😀');
     const property = fc.property(fc.json({ stringUnit, maxDepth: 3 }), (text) => {
       expect(JSON.parse(reprinted(text))).toEqual(JSON.parse(text));
     });
-    fc.assert(property, { seed: 1, numRuns: ROUNDS / 4 });
+    await fc.assert(property, { seed: 1, numRuns: ROUNDS / 4 });
   });
 
   test('refuse the texts that JSON.parse refuses', () => {

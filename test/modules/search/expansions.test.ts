@@ -61,7 +61,7 @@ test('a document that matches before and after a write is found by a query that 
   const count = 2000;
   for (let i = 0; i < count; i++) run(`HSET d${i} g tag n 0 v aa t`, 'runner walk old');
   search('*');
-  const [reader, writer] = [opened.redis(server), opened.redis(server)];
+  const [reader, writer] = [opened.redis(server, { protocol: 2 }), opened.redis(server)];
   const conditions = [
     'run* walk @g:{ta*} -(-%runner%)',
     '(old | @n:[1 1]) (old | @v:[VECTOR_RANGE 0 $v])',

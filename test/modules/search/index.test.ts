@@ -1,6 +1,6 @@
 // @slow
 /** The search index against a naive scan of the documents, under writes, deletes and expiry. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { createServer } from '../../../src/index.js';
 import { Opened } from '../../support/opened.js';
@@ -120,12 +120,16 @@ async function start() {
 test('finds, counts and ranks what a scan of the documents does', async () => {
   const { server, model, put, search } = await start();
   for (let seed = 1; seed <= 6; seed++) {
-    for (const w of fc.sample(write, { seed, numRuns: 500, unbiased: true }))
+    for (const w of await fc.sample(write, { seed, numRuns: 500, plugins: [fc.unbiased()] }))
       put(w.key, w.document, w.expires);
     search('*', 'LIMIT 0 0');
     server.advance(10);
     for (const [key, { expires }] of model) if (expires) model.delete(key);
-    for (const { text, holds } of fc.sample(condition, { seed, numRuns: 40, unbiased: true })) {
+    for (const { text, holds } of await fc.sample(condition, {
+      seed,
+      numRuns: 40,
+      plugins: [fc.unbiased()],
+    })) {
       const keys = [...model.keys()].filter((key) => holds(model.get(key)!));
       const [total, ...all] = search(text, 'LIMIT 0 1000');
       expect([total, all.toSorted()], text).toEqual([keys.length, keys.toSorted()]);
@@ -138,7 +142,9 @@ test('finds, counts and ranks what a scan of the documents does', async () => {
 
 test('scores by BM25 with the statistics of the documents that are left', async () => {
   const { model, put, search } = await start();
-  for (const [i, w] of fc.sample(write, { seed: 7, numRuns: 900, unbiased: true }).entries()) {
+  for (const [i, w] of (
+    await fc.sample(write, { seed: 7, numRuns: 900, plugins: [fc.unbiased()] })
+  ).entries()) {
     put(w.key, w.document);
     if (i % 100 === 0) search('*', 'LIMIT 0 0');
   }
@@ -181,7 +187,9 @@ test('gives all its memory back when the documents are deleted', async () => {
     return info[info.indexOf('total_index_memory_sz_mb') + 1];
   };
   const empty = memory();
-  for (const [i, w] of fc.sample(write, { seed: 8, numRuns: 600, unbiased: true }).entries()) {
+  for (const [i, w] of (
+    await fc.sample(write, { seed: 8, numRuns: 600, plugins: [fc.unbiased()] })
+  ).entries()) {
     put(w.key, w.document && { ...w.document, t: ['running', 'runs', `walk${i}ing`] });
     if (i % 100 === 0) expect(memory()).not.toBe(empty);
   }
@@ -210,7 +218,7 @@ test('a query counts each document once while other clients rewrite them', async
   const count = 6000;
   const version = (i: number) => ({ t: ['ab', 'cd'], u: Array(i % 7).fill('xy'), g: 'red', n: i });
   for (let i = 0; i < count; i++) put(`d${i}`, version(i));
-  const [reader, writer] = [opened.redis(server), opened.redis(server)];
+  const [reader, writer] = [opened.redis(server, { protocol: 2 }), opened.redis(server)];
   const query = `"ab cd" @n:[0 +inf] (${Array(20).fill('(ab @g:{red})').join('|')})`;
   let isDone = false;
   const reply = reader.call('FT.SEARCH', 'idx', query, 'TIMEOUT', 0, 'LIMIT', 0, 0).finally(() => {

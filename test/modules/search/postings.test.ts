@@ -1,5 +1,5 @@
 /** Posting lists against a Map, under inserts and deletes in any order. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Arena } from '../../../src/datastructs/memory/arena.js';
 import { END, PostingCursor } from '../../../src/modules/search/storage/posting-cursor.js';
@@ -9,7 +9,7 @@ const id = fc.oneof(fc.nat(300), fc.nat(40_000), fc.nat(2 ** 29));
 const payloadLength = fc.oneof({ arbitrary: fc.nat(4), weight: 30 }, fc.nat(700));
 const changes = fc.array(fc.tuple(id, payloadLength), { maxLength: 600, size: 'max' });
 
-test('a posting list holds what was added and not deleted, and leaves no memory behind', () => {
+test('a posting list holds what was added and not deleted, and leaves no memory behind', async () => {
   const property = fc.property(changes, fc.array(id), (toggles, targets) => {
     const arena = new Arena({ debug: true });
     const terms = new Terms(arena);
@@ -38,5 +38,5 @@ test('a posting list holds what was added and not deleted, and leaves no memory 
     terms.release(term);
     expect([arena.leaks(), postings.bytes, postings.blockCount]).toEqual([[], 0, 0]);
   });
-  fc.assert(property, { seed: 1, numRuns: 60 });
+  await fc.assert(property, { seed: 1, numRuns: 60 });
 });

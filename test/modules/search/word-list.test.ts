@@ -1,5 +1,5 @@
 /** The packed words that indexing uses, against the tokenizer that queries use. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Arena } from '../../../src/datastructs/memory/arena.js';
 import { Terms } from '../../../src/modules/search/storage/terms.js';
@@ -13,7 +13,7 @@ const text = fc.oneof(
   fc.uint8Array().map((bytes) => Buffer.from(bytes).toString('latin1')),
 );
 
-test('a word list has the words of the tokenizer, and each gets its own term', () => {
+test('a word list has the words of the tokenizer, and each gets its own term', async () => {
   const terms = new Terms(new Arena());
   const language = fc.constantFrom('english', 'chinese');
   const property = fc.property(text, language, fc.boolean(), (one, name, releases) => {
@@ -25,5 +25,5 @@ test('a word list has the words of the tokenizer, and each gets its own term', (
     // Other words then reuse the IDs.
     for (const id of releases ? new Set(ids) : []) terms.release(id);
   });
-  fc.assert(property, { seed: 1, numRuns: 2000 });
+  await fc.assert(property, { seed: 1, numRuns: 2000 });
 });

@@ -1,5 +1,5 @@
 /** The cell sizes and negative increments that count-min sketches have since Redis 8.12. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { murmur32 } from '../../../src/datastructs/hashing/murmur32.js';
 import { describeReplies } from '../../support/module-type.js';
@@ -37,7 +37,11 @@ test.each([1, 2, 4, 8])(
     const cells = Array<bigint>(6).fill(0n);
     let total = 0n;
     const steps = fc.tuple(fc.constantFrom(...'abcde'), fc.bigInt(-max / 2n, max / 2n));
-    for (const [item, amount] of fc.sample(steps, { numRuns: 150, seed: 1, unbiased: true })) {
+    for (const [item, amount] of await fc.sample(steps, {
+      numRuns: 150,
+      seed: 1,
+      plugins: [fc.unbiased()],
+    })) {
       const places = [0, 1].map(
         (row) => 3 * row + ((murmur32(Buffer.from(item), 0, 1, row) >>> 0) % 3),
       );

@@ -1,5 +1,5 @@
 /** The guarantees of the sketches, for any input. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { murmur32 } from '../../../src/datastructs/hashing/murmur32.js';
 import { HASH_64, murmur64 } from '../../../src/datastructs/hashing/murmur64.js';
@@ -57,8 +57,8 @@ test('a Bloom filter has the false positives of Redis', () => {
   expect([wrong.length, wrong[0], wrong[1]]).toEqual([41, 5, 64]);
 });
 
-test('a Bloom filter has no false negatives with any option flags', () => {
-  fc.assert(
+test('a Bloom filter has no false negatives with any option flags', async () => {
+  await fc.assert(
     fc.property(streams, fc.constantFrom(0, 1, 4, 5), (stream, options) => {
       const filter = bloom(3, options);
       for (const n of stream) filter.add(...item(n), Infinity);
@@ -68,8 +68,8 @@ test('a Bloom filter has no false negatives with any option flags', () => {
   );
 });
 
-test('a cuckoo filter can delete every added item, and is then empty', () => {
-  fc.assert(
+test('a cuckoo filter can delete every added item, and is then empty', async () => {
+  await fc.assert(
     fc.property(streams, fc.integer({ min: 1, max: 4 }), (stream, bucketSize) => {
       const filter = new CuckooFilter({ buckets: 8, bucketSize, maxIterations: 5, expansion: 1 });
       filter.grow(Infinity);
@@ -84,8 +84,8 @@ test('a cuckoo filter can delete every added item, and is then empty', () => {
   );
 });
 
-test('a count-min sketch never underestimates', () => {
-  fc.assert(
+test('a count-min sketch never underestimates', async () => {
+  await fc.assert(
     fc.property(streams, (stream) => {
       const sketch = new CountMin(20, 3, new Uint8Array(240));
       for (const n of stream) sketch.raise(...item(n), 1);

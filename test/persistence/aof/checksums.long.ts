@@ -1,5 +1,5 @@
 /** Loads an incr file after each kind of damage and edit, with the checksums of the original. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { BLOCK_BYTES, FileDigest } from '../../../src/persistence/aof/file-digest.js';
 import { AofLoad } from '../../../src/persistence/aof/load.js';
@@ -14,18 +14,20 @@ const command = (...words: string[]): string => encodeRequest(...words).toString
 const withoutAnnotations = (text: string): string => text.replace(/#TS:\d+\r\n/g, '');
 
 /** Commands, transactions and annotations, with random values of up to `valueBytes`. */
-function unitsOf(count: number, valueBytes: number): string[] {
+async function unitsOf(count: number, valueBytes: number): Promise<string[]> {
   const value = fc.base64String({ minLength: 4, maxLength: valueBytes, size: 'max' });
-  return fc.sample(value, count).map((text, i) => {
+  return (await fc.sample(value, { numRuns: count })).map((text, i) => {
     const set = command('SET', `k${i}`, text);
     if (i % 5 === 1) return command('MULTI') + set + command('EXEC');
     return i % 5 === 2 ? `#TS:${i}\r\n` : set;
   });
 }
 
-const SMALL = unitsOf(5, 12);
-const LARGE = unitsOf(150, 400);
-const PAGE = fc.sample(fc.base64String({ minLength: 20_000, maxLength: 20_000 }), 1)[0];
+const SMALL = await unitsOf(5, 12);
+const LARGE = await unitsOf(150, 400);
+const [PAGE] = await fc.sample(fc.base64String({ minLength: 20_000, maxLength: 20_000 }), {
+  numRuns: 1,
+});
 const MORE = command('SELECT', '0') + command('DEL', 'k0');
 
 function digestOf(text: string, blockBytes = BLOCK_BYTES): FileDigest {
@@ -143,9 +145,9 @@ describe('in a file of many blocks', () => {
     }
   });
 
-  test('cuts load with a warning, also if another server has continued the file', () => {
+  test('cuts load with a warning, also if another server has continued the file', async () => {
     const cuts = fc.array(fc.nat(LARGE.length - 1), { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(cuts, fc.constantFrom('', MORE, MORE.repeat(200)), (cut, more) => {
         const edited = LARGE.filter((_, i) => !cut.includes(i)).join('') + more;
         fc.pre(edited.length !== text.length);
@@ -197,8 +199,8 @@ describe.each([
   const sums = sumsOf(text);
   const place = fc.integer({ min: 1, max: count - 1 });
 
-  test('a copy loads, whether it is older or newer than its checksums', () => {
-    fc.assert(
+  test('a copy loads, whether it is older or newer than its checksums', async () => {
+    await fc.assert(
       fc.property(fc.nat(text.length), place, (size, covered) => {
         const result = load(text.slice(0, size), sumsOf(units.slice(0, covered).join('')));
         expect(result.isRefused).toBe(false);
@@ -207,8 +209,8 @@ describe.each([
     );
   });
 
-  test('a backup loads beside the checksums of a history that went another way', () => {
-    fc.assert(
+  test('a backup loads beside the checksums of a history that went another way', async () => {
+    await fc.assert(
       fc.property(place, place, (fork, length) => {
         const other = [...units.slice(0, fork), command('DECR', 'abc'), ...units.slice(0, length)];
         expectLoaded(text, sumsOf(other.join('')));
@@ -218,8 +220,8 @@ describe.each([
     );
   });
 
-  test('a flipped bit is refused', () => {
-    fc.assert(
+  test('a flipped bit is refused', async () => {
+    await fc.assert(
       fc.property(fc.nat(8 * text.length - 1), (bit) => {
         expectRefused(flip(text, bit), text, sums);
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type AofFile, Manifest, needsUpgrade } from '../../../src/persistence/aof/manifest.js';
 import { ManifestStore } from '../../../src/persistence/aof/manifest-store.js';
@@ -40,10 +40,10 @@ describe('an AOF manifest', () => {
     expect(fault('file a seq 1 type b\vfile b seq 1 type i\n')[0]).toMatch(/^Invalid/);
   });
 
-  test('round-trips file names with unusual characters', () => {
+  test('round-trips file names with unusual characters', async () => {
     const odd = fc.constantFrom(...'aZ09 \t\n\r\0\x07"\'#.-\x7fü€😀');
     const name = fc.string({ unit: odd, minLength: 1, maxLength: 30 });
-    fc.assert(
+    await fc.assert(
       fc.property(name, fc.integer({ min: 1 }), (n, seq) => {
         const manifest = Manifest.of([{ name: n, seq, type: 'b' }]);
         expect(parse(manifest.format())).toEqual(manifest);
@@ -90,7 +90,7 @@ describe('an AOF manifest', () => {
     });
   });
 
-  test('with arbitrary content never makes the parser throw', () => {
+  test('with arbitrary content never makes the parser throw', async () => {
     const word = fc.constantFrom(
       'file',
       'seq',
@@ -106,7 +106,7 @@ describe('an AOF manifest', () => {
       '#',
       '\xff',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(word, { maxLength: 30 }), (words) => {
         parseManifest(Buffer.from(words.join(' '), 'latin1'));
       }),
@@ -142,9 +142,9 @@ describe('an AOF rewrite', () => {
     expect(manifest.withNextBase(NAME, 'rdb').base?.seq).toBe(4);
   });
 
-  test('leaves a parsable manifest after any sequence of steps', () => {
+  test('leaves a parsable manifest after any sequence of steps', async () => {
     const step = fc.constantFrom('incr', 'base', 'done', 'all', 'forget', 'restart');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         let manifest = Manifest.EMPTY.withNextBase(NAME, 'rdb').withNextIncr(NAME);
         const named = new Set(manifest.parts.map((file) => file.name));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { CommandBuffer } from '../../../src/persistence/aof/command-buffer.js';
 import { AofFileReader, type PreambleReader } from '../../../src/persistence/aof/file-reader.js';
@@ -47,8 +47,8 @@ const words = fc.array(
 const commands = fc.array(words, { maxLength: 20 });
 
 describe('the commands of an AOF', () => {
-  test('are read back unchanged, however short the reads', () => {
-    fc.assert(
+  test('are read back unchanged, however short the reads', async () => {
+    await fc.assert(
       fc.property(commands, fc.integer({ min: 1, max: 50 }), (all, most) => {
         const text = all.map((one) => command(...one)).join('');
         const read = readAll(text, most);
@@ -179,8 +179,8 @@ describe('a corrupt AOF', () => {
     }
   });
 
-  test('never makes the reader throw, and yields the commands before the corruption', () => {
-    fc.assert(
+  test('never makes the reader throw, and yields the commands before the corruption', async () => {
+    await fc.assert(
       fc.property(
         commands,
         fc.nat(),
@@ -256,8 +256,8 @@ describe('the AOF buffer', () => {
     );
   });
 
-  test('holds exactly the appended commands, of any size', () => {
-    fc.assert(
+  test('holds exactly the appended commands, of any size', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.integer({ min: 0, max: 3 }), words), { maxLength: 40 }),
         (all) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { AofReader } from '../../../src/persistence/aof/reader.js';
 import { AofWriter, type FsyncPolicy } from '../../../src/persistence/aof/writer.js';
@@ -338,9 +338,9 @@ describe('under random disk behaviour', () => {
     fc.constantFrom<number | string>(0, 1, 9, 30, 'ENOSPC', 'EIO'),
   );
 
-  test('the AOF files hold each command once and in order, and no partial command', () => {
+  test('the AOF files hold each command once and in order, and no partial command', async () => {
     const policy = fc.constantFrom<FsyncPolicy>('everysec', 'no');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), policy, (steps, how) => {
         open(how);
         let appended = 0;
@@ -382,8 +382,8 @@ describe('under random disk behaviour', () => {
     );
   });
 
-  test('with appendfsync always, everything flushed survives a power failure', () => {
-    fc.assert(
+  test('with appendfsync always, everything flushed survives a power failure', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.constantFrom('set', 'flush', 'switch'), { maxLength: 40 }),
         (steps) => {
@@ -409,11 +409,11 @@ describe('under random disk behaviour', () => {
     );
   });
 
-  test('`syncedSequence` counts only commands that are on disk, and in the end all of them', () => {
+  test('`syncedSequence` counts only commands that are on disk, and in the end all of them', async () => {
     const policy = fc.constantFrom<FsyncPolicy>('everysec', 'everysec', 'always', 'no');
     const event = fc.constantFrom('set', 'flush', 'second', 'sync', 'switch');
     const events = fc.array(fc.oneof(event, event, policy), { maxLength: 40, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(events, (steps) => {
         open('everysec');
         const durable = () =>

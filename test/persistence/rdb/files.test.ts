@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
 import { HandlerRig } from '../../support/handler-rig.js';
@@ -207,8 +207,8 @@ describe('an RDB file', () => {
     }
   });
 
-  it('is binary-safe', () => {
-    fc.assert(
+  it('is binary-safe', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.uint8Array({ maxLength: 40 }), fc.uint8Array({ maxLength: 300 })), {
           minLength: 1,

@@ -1,7 +1,6 @@
 /** The RDB versions of Redis 8.12, Valkey 9.2 and later servers, and Valkey's compressed files. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import zlib from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { checkAof, checkRdb } from '../../support/check-tools.js';
 import { fileOf, payloadOf, startOn } from '../../support/foreign-data.js';
@@ -92,18 +91,13 @@ test('RESTORE skips the metadata that a module has attached to a key, and warns'
 
 // The frames hold PLAIN. They were made with `lz4 -B4 -BD -BX`, as Valkey's settings, and `zstd`.
 const PLAIN = fileOf('VALKEY081', LONG_STRING);
-const hasZstd = 'createZstdDecompress' in zlib;
 
 function compressed(codec: string): Buffer {
   const frame = readFileSync(new URL(`./files/frame.${codec}`, import.meta.url));
   return Buffer.concat([Buffer.from('VCS'), Buffer.of(1, codec === 'lz4' ? 1 : 2, 0, 1), frame]);
 }
 
-test.runIf(!hasZstd)('a Zstandard file names the Node.js that it needs', () => {
-  expect(readRdb(emptyKeyspace(), compressed('zst')).fault?.reason).toContain('Node.js 22.15');
-});
-
-describe.each(hasZstd ? ['lz4', 'zst'] : ['lz4'])('a file compressed with %s', (codec) => {
+describe.each(['lz4', 'zst'])('a file compressed with %s', (codec) => {
   const file = compressed(codec);
 
   test.each([1, 5, 100, 1 << 20])('loads in chunks of %i bytes', (chunkBytes) => {

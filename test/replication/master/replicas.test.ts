@@ -1,5 +1,5 @@
 /** Replicas as the master sees them: REPLCONF, partial resync, WAIT and the replication cron. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { History } from '../../../src/replication/history.js';
 import { whyFullSync } from '../../../src/replication/master/resync.js';
@@ -186,10 +186,10 @@ describe('a replica that sends PSYNC', () => {
   });
 });
 
-test('a partial resync is accepted only for a shared replication ID and an offset in the backlog', () => {
+test('a partial resync is accepted only for a shared replication ID and an offset in the backlog', async () => {
   const bytes = Buffer.alloc(20_000);
   const ids = ['a', 'b', 'c'].map((letter) => letter.repeat(40));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.nat(100_000),
       fc.array(fc.nat(bytes.length), { maxLength: 8 }),

@@ -2,7 +2,7 @@
  * The replication backlog against a model: every reader gets the bytes at its offsets, whatever is
  * trimmed.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   Backlog,
@@ -61,8 +61,8 @@ const steps = fc.array(
 );
 
 describe('the replication backlog', () => {
-  test('gives each reader the bytes from its offset on', () => {
-    fc.assert(
+  test('gives each reader the bytes from its offset on', async () => {
+    await fc.assert(
       fc.property(steps, (all) => {
         const backlog = new Backlog(LIMIT);
         const replicas: Replica[] = [];

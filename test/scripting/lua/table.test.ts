@@ -1,6 +1,6 @@
 // @slow
 import { equal } from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { NO_SHAPE } from '../../../src/scripting/lua/shape.js';
 import { Table } from '../../../src/scripting/lua/table.js';
@@ -25,8 +25,8 @@ function pairsOf(table: Table<Value>): [Value, Value][] {
 }
 
 describe('A Lua table', () => {
-  it('holds what a Map holds, whatever is set and removed', () => {
-    fc.assert(
+  it('holds what a Map holds, whatever is set and removed', async () => {
+    await fc.assert(
       fc.property(steps, fc.nat({ max: 20 }), fc.nat({ max: 20 }), (list, array, hash) => {
         const table = new Table<Value>();
         table.presize(array, hash);
@@ -44,8 +44,8 @@ describe('A Lua table', () => {
     );
   });
 
-  it('has a length that is a border', () => {
-    fc.assert(
+  it('has a length that is a border', async () => {
+    await fc.assert(
       fc.property(steps, (list) => {
         const table = new Table<Value>();
         for (const [k, v] of list) table.set(k, v);
@@ -56,8 +56,8 @@ describe('A Lua table', () => {
     );
   });
 
-  it('knows the position of each key', () => {
-    fc.assert(
+  it('knows the position of each key', async () => {
+    await fc.assert(
       fc.property(steps, (list) => {
         const table = new Table<Value>();
         for (const [k, v] of list) table.set(k, v);
@@ -69,11 +69,11 @@ describe('A Lua table', () => {
     );
   });
 
-  it('orders its string keys the same with a shape as with a dict, whichever values are nil', () => {
+  it('orders its string keys the same with a shape as with a dict, whichever values are nil', async () => {
     const name = fc.nat({ max: 40 }).map((n) => `k${n}`);
     const value = fc.option(fc.nat(), { nil: undefined, freq: 3 });
     const changes = fc.array(fc.tuple(name, value), { maxLength: 120, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(changes, fc.integer({ min: 1, max: 20 }), (list, room) => {
         const tables = [new Table<Value>(), new Table<Value>()];
         for (const table of tables) table.presize(0, room);

@@ -10,7 +10,7 @@ const opened = new Opened();
 
 function connect({ port }: RespdServer, username?: string, password?: string): Redis {
   const url = `redis://127.0.0.1:${port}`;
-  return opened.redis({ url }, { username, password, enableReadyCheck: false });
+  return opened.redis({ url }, { username, password, enableReadyCheck: false, protocol: 2 });
 }
 
 /** A command's error message, or `OK` if it succeeds. */

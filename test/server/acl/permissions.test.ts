@@ -1,5 +1,5 @@
 /** ACL permission checks on commands, keys and channels, and the reason given for a denial. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
 import { Args } from '../../../src/resp/args.js';
@@ -96,9 +96,9 @@ describe('the ACL check', () => {
 });
 
 describe('an ACL pattern', () => {
-  it('matches the same names as the glob matcher', () => {
+  it('matches the same names as the glob matcher', async () => {
     const text = fc.stringMatching(/^[ab*?[\]\\^-]{0,6}$/);
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, (pattern, name) => {
         expect(new Pattern(pattern).matchesText(name)).toBe(globMatchText(pattern, name));
       }),
@@ -106,9 +106,9 @@ describe('an ACL pattern', () => {
     );
   });
 
-  it('covers a prefix only if it matches every name with that prefix', () => {
+  it('covers a prefix only if it matches every name with that prefix', async () => {
     const name = fc.stringMatching(/^[ab]{0,2}$/);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.stringMatching(/^[ab*?]{1,3}$/), name, name, (text, prefix, rest) => {
         fc.pre(new KeyPattern(text, Permission.All).covers(prefix));
         expect(globMatchText(text, `${prefix}${rest}c`)).toBe(true);

@@ -1,6 +1,6 @@
 /** ACL rules: the effect of each rule on a user, and the round trip through the ACL LIST format. */
 import { deepStrictEqual } from 'node:assert';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
 import { readAclFile } from '../../../src/server/acl/acl-file.js';
@@ -133,8 +133,8 @@ describe('an ACL user', () => {
   );
   const rules = fc.array(fc.oneof(command, category, other), { maxLength: 20 });
 
-  it('is recreated by the rules that it is listed with', () => {
-    fc.assert(
+  it('is recreated by the rules that it is listed with', async () => {
+    await fc.assert(
       fc.property(rules, (words) => {
         const user = new User('u', newSelector(context));
         for (const word of words) applyRule(context, user, word);
@@ -156,8 +156,8 @@ describe('an ACL user', () => {
     );
   });
 
-  it('is unchanged by edits to a draft until the draft is committed', () => {
-    fc.assert(
+  it('is unchanged by edits to a draft until the draft is committed', async () => {
+    await fc.assert(
       fc.property(rules, rules, (first, second) => {
         const user = new User('u', newSelector(context));
         for (const word of first) applyRule(context, user, word);
@@ -172,8 +172,8 @@ describe('an ACL user', () => {
     );
   });
 
-  it('has the same permissions whether its rules come at once or one at a time', () => {
-    fc.assert(
+  it('has the same permissions whether its rules come at once or one at a time', async () => {
+    await fc.assert(
       fc.property(rules, (words) => {
         const [atOnce, inSteps] = [userOf(), userOf()];
         for (const word of words) {
@@ -195,10 +195,10 @@ describe('an ACL user', () => {
     expect(user.root).toEqual(userOf('+select|1').root);
   });
 
-  it('counts a revocation exactly when a password stops working', () => {
+  it('counts a revocation exactly when a password stops working', async () => {
     const change = fc.constantFrom('on', 'off', 'nopass', 'resetpass', '>b', '<a', '~k');
     const passwords = ['a', 'b', 'other'].map((text) => Buffer.from(text));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom('nopass', '>a'), fc.array(change), (first, words) => {
         const user = userOf('on', first);
         const working = passwords.filter((password) => mayLogIn(user, password));

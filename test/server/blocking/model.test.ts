@@ -2,7 +2,7 @@
  * Blocking commands against a small model, with random clients, keys, pushes, timeouts and
  * disconnects: no element is lost or delivered twice, and blocked clients are served in order.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type RigClient, WaitingRig } from '../../support/waiting-rig.js';
 
@@ -175,7 +175,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 test('blocked clients get the replies that the model predicts, in the same order', async () => {
-  await fc.assert(fc.asyncProperty(fc.array(step, { maxLength: 60 }), play), {
+  await fc.assert(fc.property(fc.array(step, { maxLength: 60 }), play), {
     numRuns: 120,
     seed: 20,
   });

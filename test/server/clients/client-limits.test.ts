@@ -1,7 +1,7 @@
 // @slow
 /** Limits on client memory: output buffer limits, backpressure and client eviction. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, test } from 'vitest';
 import { SlowRig } from '../../support/slow-client.js';
 import { until } from '../../support/wait.js';
@@ -142,7 +142,7 @@ describe('with maxmemory', () => {
 
   test('unread output of all clients stays within a quarter of maxmemory, and none is lost', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.integer({ min: 1, max: 200 * KB }), { minLength: 60, maxLength: 100 }),
         fc.integer({ min: 2, max: 12 }),
         async (sizes, count) => {

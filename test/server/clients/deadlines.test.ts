@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Deadline, Deadlines } from '../../../src/server/clients/deadlines.js';
 import { ManualClock } from '../../../src/server/clock/clock.js';
@@ -12,8 +12,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe('client timeouts', () => {
-  test('fire on time, ordered by time and then by insertion, unless they are removed', () => {
-    fc.assert(
+  test('fire on time, ordered by time and then by insertion, unless they are removed', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
         const clock = new ManualClock(1000);
         const deadlines = new Deadlines(clock);

@@ -1,5 +1,5 @@
 /** A client's output queue: every byte is sent in order, however the writes are split. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { OutputBudget } from '../../../src/server/clients/output-budget.js';
 import { OutputQueue } from '../../../src/server/clients/output-queue.js';
@@ -29,14 +29,14 @@ function rig() {
 }
 
 describe('an output queue', () => {
-  test('sends every byte once and in order, even with partial writes and held output', () => {
+  test('sends every byte once and in order, even with partial writes and held output', async () => {
     const step = fc.oneof(
       fc.record({ add: fc.integer({ min: 0, max: 200 }) }),
       fc.record({ add: fc.integer({ min: 3000, max: 70_000 }) }),
       fc.record({ room: fc.integer({ min: 1, max: 100_000 }) }),
       fc.record({ free: fc.oneof(fc.nat(300), fc.nat(100_000), fc.constant(Infinity)) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const { budget, taker, queue } = rig();
         const sent: Buffer[] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   bytesFromText,
@@ -13,12 +13,12 @@ describe('a config value as a string', () => {
     expect(Buffer.from(bytesFromText('grün €')).toString()).toBe('grün €');
   });
 
-  it('round-trips arbitrary bytes', () => {
+  it('round-trips arbitrary bytes', async () => {
     const piece = fc.oneof(
       fc.uint8Array({ maxLength: 4 }),
       fc.string({ unit: 'binary' }).map((text) => new Uint8Array(Buffer.from(text))),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece), (pieces) => {
         const bytes = Buffer.concat(pieces);
         expect(Buffer.from(bytesFromText(textFromBytes(bytes)))).toEqual(bytes);

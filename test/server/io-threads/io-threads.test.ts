@@ -1,4 +1,4 @@
-/** Tests of running I/O threads are in threads.long.ts, because they need a newer Node.js. */
+/** Tests of running I/O threads are in threads.long.ts. */
 import { expect, test } from 'vitest';
 import { handsOverSockets } from '../../../src/server/io-threads/io-threads.js';
 import { Opened } from '../../support/opened.js';
@@ -7,18 +7,9 @@ import { ServerProcess } from '../../support/server-process.js';
 
 const opened = new Opened();
 
-test('only Node.js 24.20+ and 26.6+ can transfer a socket to a thread', () => {
-  const versions = [
-    '20.20.2',
-    '22.22.0',
-    '24.19.0',
-    '24.20.0',
-    '25.9.0',
-    '26.5.1',
-    '26.6.0',
-    '27.0.0',
-  ];
-  expect(versions.filter(handsOverSockets)).toEqual(['24.20.0', '26.6.0', '27.0.0']);
+test('only Node.js 26.6+ can transfer a socket to a thread', () => {
+  const versions = ['26.0.0', '26.5.1', '26.6.0', '26.15.1', '27.0.0'];
+  expect(versions.filter(handsOverSockets)).toEqual(['26.6.0', '26.15.1', '27.0.0']);
 });
 
 test('io-threads starts the threads, or logs which Node.js version it needs', async () => {

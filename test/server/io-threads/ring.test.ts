@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { newRingMemory, Ring } from '../../../src/server/io-threads/ring.js';
 
@@ -9,12 +9,12 @@ function ends(sizeBytes: number): [producer: Ring, consumer: Ring] {
   return [new Ring(memory), new Ring(memory)];
 }
 
-test('published records are read back unchanged and in order, even when the counters overflow', () => {
+test('published records are read back unchanged and in order, even when the counters overflow', async () => {
   const record = fc.tuple(fc.nat(), fc.nat(15), fc.uint8Array({ maxLength: 120, size: 'max' }));
   const steps = fc.array(fc.oneof(record, fc.constantFrom('publish' as const, 'drain' as const)), {
     size: 'large',
   });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.constantFrom(0, 2 ** 31 - 256, -256), (steps, count) => {
       const memory = newRingMemory(512);
       // Start the counters as if `count` bytes had already passed through.

@@ -1,7 +1,4 @@
-/**
- * Tests `io-threads` on a Node.js version that can transfer sockets to threads, installed from the
- * package `node`.
- */
+/** Tests `io-threads`, which needs Node.js 26.6 or later. */
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -21,7 +18,6 @@ import { ServerProcess } from '../../support/server-process.js';
 
 const opened = new Opened();
 const home = mkdtempSync(join(tmpdir(), 'respd-node-'));
-const node = process.env.TEST_THREADS_NODE ?? join(home, 'node_modules/.bin/node');
 /** Loaded before the server: a signal ends its oldest I/O thread. */
 const THREAD_KILLER = `const threads = [];
   process.on('worker', (worker) => worker.threadName === 'respd-io' && threads.push(worker));
@@ -30,12 +26,7 @@ const random = seeded(1);
 /** Larger than a ring. */
 const BIG = Buffer.alloc(3_000_000, Buffer.from(Array.from({ length: 1009 }, () => random(256))));
 
-beforeAll(() => {
-  writeFileSync(join(home, 'killer.cjs'), THREAD_KILLER);
-  writeFileSync(join(home, 'package.json'), '{"private": true}');
-  if (node.startsWith(home))
-    execFileSync('npm', ['install', 'node@26.10.0'], { cwd: home, stdio: 'pipe' });
-});
+beforeAll(() => writeFileSync(join(home, 'killer.cjs'), THREAD_KILLER));
 afterAll(() => rmSync(home, { recursive: true, force: true }));
 
 /** `admin` connects by the Unix socket, so no I/O thread serves it. */
@@ -44,7 +35,7 @@ async function start(args: string[] = [], temporary = opened.folder()) {
   const command = [
     'env',
     `TMPDIR=${temporary}`,
-    node,
+    process.execPath,
     '-r',
     join(home, 'killer.cjs'),
     distFile('main.js'),

@@ -2,7 +2,7 @@
 /** `value-compression`. The differential and matrix tests run all commands on compressed strings. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ZlibStream } from '../../../src/keyspace/compression/deflate.js';
 import { infoField, infoNumber } from '../../support/info.js';
@@ -52,12 +52,12 @@ async function start(options = {}) {
 
 test.each([true, false])(
   'zlib gives back any bytes, also after a result that did not fit (handle: %s)',
-  (usesHandle) => {
+  async (usesHandle) => {
     const dictionary = Buffer.from(documentOf(0));
     const deflater = new ZlibStream('deflate', dictionary, usesHandle);
     const inflater = new ZlibStream('inflate', dictionary, usesHandle);
     const [packed, plain] = [Buffer.alloc(9000), Buffer.alloc(9000)];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array(), fc.nat(2000), (bytes, shared) => {
         const input = Buffer.concat([Buffer.from('x'), bytes, dictionary.subarray(0, shared)]);
         expect(deflater.run(input, 0, input.length, packed, 0, 1)).toBe(1);

@@ -1,9 +1,9 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Arrivals } from '../../../src/server/network/arrivals.js';
 
-test('connections are opened in order: the first few at once, the rest of a burst by the first idle event-loop iteration', () => {
-  fc.assert(
+test('connections are opened in order: the first few at once, the rest of a burst by the first idle event-loop iteration', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(400), { maxLength: 4 }), (storms) => {
       const opened: number[] = [];
       const deferred: (() => void)[] = [];

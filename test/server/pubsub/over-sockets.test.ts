@@ -10,7 +10,7 @@ let speaker: Redis;
 
 beforeEach(async () => {
   server = await createServer({ port: 0 });
-  listener = new Redis(server.port);
+  listener = new Redis(server.port, { protocol: 2 });
   speaker = new Redis(server.port);
 });
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Args } from '../../../src/resp/args.js';
 import { type ClientApi, ClientFlag, ClientGate } from '../../../src/server/api/client.js';
@@ -134,8 +134,8 @@ describe('the subscription tables', () => {
     name: fc.constantFrom('a', 'b', '*', ''),
   });
 
-  it('match a model of sets after any sequence of subscribes, unsubscribes and disconnects', () => {
-    fc.assert(
+  it('match a model of sets after any sequence of subscribes, unsubscribes and disconnects', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const { pubsub, newClient } = rig();
         const clients = [0, 1, 2, 3].map(() => newClient());

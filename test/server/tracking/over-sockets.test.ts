@@ -41,8 +41,8 @@ describe('a client with CLIENT TRACKING', () => {
   });
 
   it('can be ioredis, with invalidations redirected to a second connection', async () => {
-    const reader = opened.redis(server);
-    const listener = opened.redis(server);
+    const reader = opened.redis(server, { protocol: 2 });
+    const listener = opened.redis(server, { protocol: 2 });
     const writer = opened.redis(server);
     const messages: unknown[] = [];
     const id = await listener.client('ID');

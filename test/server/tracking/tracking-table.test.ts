@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MemoryMeter } from '../../../src/datastructs/memory/memory-meter.js';
 import { TrackingTable } from '../../../src/server/tracking/tracking-table.js';
@@ -33,8 +33,8 @@ function take(table: TrackingTable, name: string): number[] {
 }
 
 describe('the tracking table', () => {
-  it('knows the clients of each key, as a map of sets would', () => {
-    fc.assert(
+  it('knows the clients of each key, as a map of sets would', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const meter = new MemoryMeter();
         const table = new TrackingTable(meter);

@@ -4,10 +4,9 @@
  *
  *     fingerprint length | fingerprint | number of values | number of terms | term IDs | …     numbers are varints
  */
-import { randomBytes } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import { lengthBytes, readLength, writeLength } from '../../../datastructs/block-lengths.js';
 import type { Arena } from '../../../datastructs/memory/arena.js';
-import { hashOnce } from '../../../platform/hash-once.js';
 import {
   blobLength,
   blobStart,
@@ -44,7 +43,7 @@ export function fingerprintOf(texts: readonly string[], settings: string): strin
   const bytes = bytesOfText(text, secret.length);
   bytes.set(secret);
   const input = new Uint8Array(bytes.buffer, bytes.byteOffset, secret.length + text.length);
-  return hashOnce('sha256', input).slice(0, DIGEST_BYTES);
+  return hash('sha256', input, 'binary').slice(0, DIGEST_BYTES);
 }
 
 /** @returns the address of a new blob */

@@ -2,7 +2,7 @@
  * Stemming and phonetic codes (Double Metaphone). A language's stemmer is loaded when its first
  * word is indexed.
  */
-import doubleMetaphone from 'double-metaphone';
+import { doubleMetaphone } from 'double-metaphone';
 import { stem } from 'porter2';
 import { onDemand } from '../../../platform/on-demand.js';
 import { STEMMERS } from './stemmers.js';

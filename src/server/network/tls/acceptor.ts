@@ -99,7 +99,7 @@ export class TlsAcceptor {
       cache.add(id, bytes);
       done();
     });
-    server.on('resumeSession', (id, done) => done(null, cache.find(id) ?? null));
+    server.on('resumeSession', (id, done) => done(null, cache.find(id)));
   }
 
   /** Starts the handshake on a connection. */

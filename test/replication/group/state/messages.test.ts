@@ -1,5 +1,5 @@
 /** The formats of a group's messages, and of the record in a member's files. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { formatGroupRecord, parseGroupRecord } from '../../../../src/persistence/group-record.js';
 import {
@@ -42,9 +42,9 @@ test.each([
   ['a fetch', fc.record({ runId: word, position }), formatFetch, parseFetch],
   ['an answer', answer, (value) => `+${formatAnswer(value)}`, parseAnswer],
   ['a record', fc.record({ name: word, term, offset: count }), formatGroupRecord, parseGroupRecord],
-])('%s is read as it was written', (_, values, format, parse) => {
+])('%s is read as it was written', async (_, values, format, parse) => {
   const isKept = (value) => void expect(parse(format(value))).toEqual(value);
-  fc.assert(fc.property(values, isKept), SEED);
+  await fc.assert(fc.property(values, isKept), SEED);
 });
 
 test('version 1 has this text', () => {
@@ -66,7 +66,7 @@ test('a join that lacks any field is refused', () => {
     expect(parseJoin(fields.toSpliced(i, 1).join(' '))).toBeUndefined();
 });
 
-test('an edited message is refused, or has only exact numbers', () => {
+test('an edited message is refused, or has only exact numbers', async () => {
   const numbersOf = (value) =>
     typeof value === 'object' ? Object.values(value).flatMap(numbersOf) : [value];
   const sample = fc.constantFrom(JOIN, '+ADMIT 7 912', '+OFFER 7', '1:orders:7:912');
@@ -79,5 +79,8 @@ test('an edited message is refused, or has only exact numbers', () => {
       expect(numbers.filter((n) => !Number.isSafeInteger(n) || n < 0)).toEqual([]);
     }
   };
-  fc.assert(fc.property(sample, fc.nat(), fc.nat(4), piece, check), { ...SEED, numRuns: 2000 });
+  await fc.assert(fc.property(sample, fc.nat(), fc.nat(4), piece, check), {
+    ...SEED,
+    numRuns: 2000,
+  });
 });
