@@ -206,13 +206,15 @@ export const constantImports = {
     );
     for (const chunk of chunksOf(bundle)) {
       const imports = chunk.code.matchAll(/^const (require_\w+) = require\("\.\/([^"]+)"\);$/gm);
-      for (const [line, object, file] of imports) {
+      for (const [index, [line, object, file]] of [...imports].entries()) {
         const changing = variables.get(file);
         const used = new Set();
         replaceInChunk(bundle, chunk, new RegExp(`\\b${object}\\.([\\w$]+)`, 'g'), (use, name) => {
           if (changing.has(name.replace(/\$\d+$/, ''))) return use;
-          used.add(`${name}: ${object}$${name}`);
-          return `${object}$${name}`;
+          // A short prefix, because the bundle has thousands of these names.
+          const constant = `$${index}$${name}`;
+          used.add(`${name}: ${constant}`);
+          return constant;
         });
         replaceInChunk(bundle, chunk, line, () => `${line} const { ${[...used]} } = ${object};`);
       }

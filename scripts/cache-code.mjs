@@ -9,6 +9,8 @@ import { splitArgs } from '../build/text/quote.js';
 
 /** Long enough for one run of the background tasks. */
 const CRON_MS = 120;
+/** A smaller chunk compiles about as fast as its cache loads, and the cache would take a disk block. */
+const MIN_CHUNK_BYTES = 4096;
 
 const require = createRequire(import.meta.url);
 const loader = readdirSync('dist').find((name) => name.startsWith('chunk-loader-'));
@@ -40,5 +42,7 @@ try {
   // Some build sandboxes forbid sockets. Most of the startup code has run by then.
   if (error.name !== 'ListenError' && error.syscall !== 'connect') throw error;
 }
+for (const [name, { code }] of codeCache.unsaved)
+  if (code.length < MIN_CHUNK_BYTES) codeCache.unsaved.delete(name);
 codeCache.save('dist');
 process.exit();
