@@ -220,3 +220,8 @@ test('The rules find what they are meant to find', () => {
   const { literals } = inspect('b.ts', `log('nobody votes', \`\${key} is there twice\`);`);
   expect(literals.flatMap(retiredPhrases)).toHaveLength(2);
 });
+
+test('Each property test awaits its assertion, which fast-check runs asynchronously', () => {
+  const isUnawaited = (path: string) => /[;{}]\n\s*fc\.assert\(/.test(read(path));
+  expect(filesIn('test').filter(isUnawaited)).toEqual([]);
+});

@@ -7,9 +7,6 @@ import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
 
 const opened = new Opened();
-const PERMISSION = process.allowedNodeEnvironmentFlags.has('--permission')
-  ? '--permission'
-  : '--experimental-permission';
 
 /**
  * A host program that prints its number of spawn calls. Its argument is the server's options plus
@@ -54,6 +51,11 @@ test('a failing fork does not crash the host', async () => {
 });
 
 test('a spawn denied by the permission model does not crash the host', async () => {
-  const outcome = await runHost({ dir: opened.folder() }, PERMISSION, '--allow-fs-read=*');
+  const outcome = await runHost(
+    { dir: opened.folder() },
+    '--permission',
+    '--allow-fs-read=*',
+    '--allow-net',
+  );
   expect(outcome).toEqual({ keys: 40, spawns: attempts });
 });

@@ -139,7 +139,7 @@ test('an index is created and searched over TLS (RediSearch 11027)', async () =>
   const cluster = opened.keep(await createCluster({ clock: 'manual', replicas: 0, tls: true }));
   const { caFile, tlsPort } = cluster.masters[0].server;
   const tls = { ca: readFileSync(caFile) };
-  const redis = opened.redis({ url: `rediss://127.0.0.1:${tlsPort}` }, { tls });
+  const redis = opened.redis({ url: `rediss://127.0.0.1:${tlsPort}` }, { tls, protocol: 2 });
   await redis.call('FT.CREATE', 'idx', 'SCHEMA', 't', 'TEXT');
   for (const key of 'abc') cluster.masterOf(key).server.call('HSET', key, 't', 'word');
   expect(await redis.call('FT.SEARCH', 'idx', 'word', 'LIMIT', 0, 0)).toEqual([3]);

@@ -15,7 +15,11 @@ async function startCluster(replicas: number) {
 }
 
 async function send(server: RespdServer, ...commands: string[][]) {
-  const redis = new Redis(server.port, { disableClientInfo: true, enableReadyCheck: false });
+  const redis = new Redis(server.port, {
+    disableClientInfo: true,
+    enableReadyCheck: false,
+    protocol: 2,
+  });
   const replies = await redis.pipeline(commands).exec();
   redis.disconnect();
   expect(replies!.filter(([error]) => error)).toEqual([]);

@@ -17,7 +17,7 @@ import { seeded } from '../../support/seeded.js';
 import { ServerProcess } from '../../support/server-process.js';
 
 const opened = new Opened();
-const home = mkdtempSync(join(tmpdir(), 'respd-node-'));
+const home = mkdtempSync(join(tmpdir(), 'respd-threads-'));
 /** Loaded before the server: a signal ends its oldest I/O thread. */
 const THREAD_KILLER = `const threads = [];
   process.on('worker', (worker) => worker.threadName === 'respd-io' && threads.push(worker));
@@ -243,9 +243,9 @@ test('a program exits after closing a server with I/O threads', () => {
     const socket = net.connect(server.port, '127.0.0.1').end('INFO stats\\r\\n');
     socket.on('end', () => server.close()).pipe(process.stdout);
   })`;
-  expect(execFileSync(node, ['-e', program], { encoding: 'utf8', timeout: 60_000 })).toMatch(
-    'io_threaded_reads_processed:1',
-  );
+  expect(
+    execFileSync(process.execPath, ['-e', program], { encoding: 'utf8', timeout: 60_000 }),
+  ).toMatch('io_threaded_reads_processed:1');
 });
 
 test('the master of a synchronous group holds its replies', async () => {
