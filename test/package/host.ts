@@ -71,12 +71,7 @@ const features = {
   }),
   'a failed start with TLS': () => rejects(respd.createServer({ tls: true, maxmemory: 'much' })),
   Lua: () => using({}, (redis) => rejects(redis.eval("local function f() error('x', 2) end f()", 0))),
-  'the memory limit of Lua': async () => {
-    await using({}, (redis) => rejects(redis.eval(FILL, 0), /memory/));
-    // One flag is off until the script's garbage has been collected, which this query does.
-    v8.queryObjects(class {});
-    for (let i = 0; i < 300 && changes().includes('V8 flags'); i++) await sleep(100);
-  },
+  'the memory limit of Lua': () => using({}, (redis) => rejects(redis.eval(FILL, 0), /memory/)),
   search: () => using({}, async (redis) => {
     await redis.call('FT.CREATE', 'i', 'LANGUAGE', 'german', 'SCHEMA', 't', 'TEXT', 'PHONETIC', 'dm:en');
     await redis.hset('h', 't', 'Katzen');

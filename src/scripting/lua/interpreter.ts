@@ -63,6 +63,8 @@ export interface Interpreter extends LuaRuntime, FrameHolder {
   /** Makes `run` the current run. @returns the previous one */
   enterRun(run: Run | undefined): Run | undefined;
 
+  /** Called when a run has finished and holds none of its values any more. */
+  releaseMemory(): void;
   /** Bytes in use, for collectgarbage('count'). */
   memoryInUse(): number;
   /** Compiles a chunk. @throws LuaError with the parser's message */

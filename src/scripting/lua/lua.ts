@@ -566,6 +566,10 @@ export class Lua implements Interpreter {
     if (this.charged > CHECK_BYTES) this.checkMemory(bytes);
   }
 
+  releaseMemory(): void {
+    this.memory.release();
+  }
+
   memoryInUse(): number {
     this.needsGenerators();
     return this.heap.used();

@@ -24,6 +24,8 @@ export class ScriptMemory {
   private dataBefore = 0;
   /** The heap growth, in bytes, at which a garbage collection is forced to measure live data. */
   private collectAt: number;
+  /** Whether the script has grown until an allocation was refused. */
+  private hasFilledHeap = false;
 
   /**
    * @param limit the bytes by which a script may grow the heap
@@ -44,11 +46,28 @@ export class ScriptMemory {
   }
 
   /**
+   * Called when a script has ended. One that grew to its limit leaves much garbage, which V8 would
+   * keep for as long as the process is idle.
+   */
+  release(): void {
+    if (!this.hasFilledHeap) return;
+    this.hasFilledHeap = false;
+    this.heap.collect();
+  }
+
+  /**
    * @param counted the bytes charged since the last call
    * @param wanted the size of the allocation about to be made
    * @returns whether the script would exceed its limit
    */
   isExceeded(counted: number, wanted: number): boolean {
+    const hasGrown = this.before >= 0;
+    const isExceeded = this.measure(counted, wanted);
+    if (isExceeded && hasGrown) this.hasFilledHeap = true;
+    return isExceeded;
+  }
+
+  private measure(counted: number, wanted: number): boolean {
     if (wanted > this.limit || !this.heap.hasRoomFor(wanted)) return true;
     if (this.before < 0) this.dataBefore = this.dataBytes();
     const stored = Math.max(0, this.dataBytes() - this.dataBefore);

@@ -82,6 +82,7 @@ export class LuaRun implements Run {
     } finally {
       lua.enterRun(before);
     }
+    if (this.isDone) lua.releaseMemory();
     return this.isDone;
   }
 

@@ -128,6 +128,19 @@ describe('A script that allocates memory', () => {
     expect(rig.run('for i = 1, 1e6 do local t = {i} end return 1')).toBe(result);
     expect(collect).toHaveBeenCalled();
   });
+
+  it.each([
+    ['fails', 'local t = {} while true do t = {t} end', 1],
+    ['catches the error', 'return pcall(function() local t while true do t = {t} end end)', 1],
+    ['is refused at its first allocation', "return string.rep('x', 1e9)", 0],
+  ])('has its garbage collected, if there is much, when it %s', (_title, source, collections) => {
+    let checks = 0;
+    const heap = { used: () => 0, collect: vi.fn(), hasRoomFor: () => ++checks < 3 };
+    const rig = new LuaRig({ memoryLimit: 64 * 2 ** 20, heap });
+    expect(rig.run(source)).toContain('not enough memory');
+    expect(rig.run('return 1')).toBe('1');
+    expect(heap.collect).toHaveBeenCalledTimes(collections);
+  });
 });
 
 describe('A long script without loops', () => {
