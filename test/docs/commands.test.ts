@@ -31,6 +31,17 @@ test('the version in package.json is the one that the server reports', () => {
   expect(JSON.parse(pkg).version).toBe(RESPD_VERSION);
 });
 
+test('the lock file agrees with package.json, so that npm install leaves it unchanged', () => {
+  const read = (name) =>
+    JSON.parse(readFileSync(new URL(`../../${name}`, import.meta.url), 'utf8'));
+  const { version, engines, devDependencies } = read('package.json');
+  expect(read('package-lock.json').packages['']).toMatchObject({
+    version,
+    engines,
+    devDependencies,
+  });
+});
+
 function commandTable(specs: readonly CommandSpec[]): string {
   const groups = new Map<string, string[]>();
   for (const spec of specs) {
