@@ -1,25 +1,19 @@
 /**
- * Keeps full garbage collections rare while the data grows, and off the main thread where they are long.
+ * Keeps full garbage collections rare while the data grows.
  *
  * V8 starts one whenever buffers have grown by 32 to 96 MiB, whatever the heap's size. It counts plain
  * and resizable ArrayBuffers and WebAssembly memories, touched or not. Only SharedArrayBuffers are
  * exempt, but they cannot be freed on demand. So when an arena needs a full-sized segment, the next ones are
  * allocated too, during the same collection. They take only address space.
- *
- * Marking takes over a millisecond per MiB. A heap that is large after all, as with many long lists or
- * cached scripts, is therefore marked by a helper thread again (see collector.ts).
  */
-import { setFlagsFromString } from 'node:v8';
 import { SEGMENT_BYTES } from '../datastructs/memory/address.js';
 import { segmentReserve } from '../datastructs/memory/segment-reserve.js';
 import { softLimit } from '../platform/resource-limits.js';
 import { IS_NODE } from '../platform/runtime.js';
-import { clearInterval, setImmediate, setInterval } from '../platform/timers.js';
+import { setImmediate } from '../platform/timers.js';
 import { generationSizes, v8Heap } from '../platform/v8-heap.js';
 
 const MIB = 1024 * 1024;
-const LARGE_HEAP_BYTES = 100 * MIB;
-const CHECK_MS = 1000;
 /** The reserve is as large as the arena, within these bounds. */
 const RESERVE_MIN_BYTES = 128 * MIB;
 const RESERVE_BYTES = 512 * MIB;
@@ -31,14 +25,7 @@ const RESERVE_MAX_SHARE = 0.25;
 let missingSegments = 0;
 
 export function tuneFullCollections(): void {
-  if (!IS_NODE) return;
-  segmentReserve.onMiss = fillReserve;
-  const timer = setInterval(() => {
-    if (generationSizes().oldBytes < LARGE_HEAP_BYTES) return;
-    // Unlike turning it off, this is safe during a collection. So it stays on.
-    setFlagsFromString('--concurrent-marking');
-    clearInterval(timer);
-  }, CHECK_MS).unref();
+  if (IS_NODE) segmentReserve.onMiss = fillReserve;
 }
 
 function fillReserve(arenaBytes: number): void {

@@ -3,6 +3,8 @@
  * collector-release.ts.
  */
 import { expect, test } from 'vitest';
+import { residentGoal } from '../../bench/lib/goals.mjs';
+import { takePeakResidentBytes } from '../../bench/lib/process-stats.mjs';
 import { distFile } from '../support/dist.js';
 import { infoNumber } from '../support/info.js';
 import { Opened } from '../support/opened.js';
@@ -41,5 +43,24 @@ test.runIf(process.platform === 'linux')(
   async () => {
     expect(await removeBy(['FLUSHALL'])).not.toMatch(DETACHED);
     expect(await removeBy(['FLUSHALL'], ['MEMORY', 'PURGE'])).toMatch(DETACHED);
+  },
+);
+
+test.runIf(process.platform === 'linux')(
+  'the buffers that a load discards are freed while it runs',
+  async () => {
+    const [folder, keys] = [opened.folder(), 120];
+    const command = [process.execPath, distFile('main.js')];
+    const start = () =>
+      opened.process(ServerProcess.other(command, folder, '--rdbcompression', 'no'));
+    const [writer, first] = await start();
+    for (let i = 0; i < keys; i++) await writer.send('SETRANGE', `key${i}`, 990_000, 'x');
+    writer.write('SHUTDOWN', 'SAVE');
+    await first.ended;
+    const [client, second] = await start();
+    expect(infoNumber(await text(client, 'INFO persistence'), 'rdb_last_load_keys_loaded')).toBe(
+      keys,
+    );
+    expect(takePeakResidentBytes(second.pid)).toBeLessThan(residentGoal(128 * MIB));
   },
 );

@@ -21,10 +21,16 @@ const SPIES = {
     SPY,
 };
 
+const BEFORE_0_10 = {
+  ...SPIES,
+  'cli/collector.test.ts: The garbage collector and compiler flags change only after a full collection if Node.js has flags, because V8 may be marking':
+    "It reads V8's trace for an internal precaution, which only a flag that is no longer set needed.",
+};
+
 const NO_JUMPS = 'It expects the error for advance() on the default clock, which now can jump.';
 
 const BEFORE_0_9 = {
-  ...SPIES,
+  ...BEFORE_0_10,
   'library/create-server.test.ts: a manual clock advance needs a manual clock': NO_JUMPS,
   "library/test-handle.test.ts: the handle rejects with the server's errors, and for values that it cannot send":
     NO_JUMPS,
@@ -83,7 +89,7 @@ export const EXCEPTIONS: Record<string, Record<string, string>> = {
   },
   '0.8.0': BEFORE_0_9,
   '0.9.0': {
-    ...SPIES,
+    ...BEFORE_0_10,
     'cli/client/transfer.test.ts: on a terminal, an export asks before it replaces a file that is not empty':
       'That question broke the scripts of 0.8.0, which waited for ever on a terminal.',
   },
