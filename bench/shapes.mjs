@@ -30,6 +30,8 @@ const WORST = 5;
 const POLL_MS = 20;
 /** A key can be evicted between two of its commands. */
 const LOST_KEY = /^NOGROUP|exist|no such key/;
+/** Redis 8.8 refuses a rare write although it has keys to evict. respd must not. */
+const RARE_REFUSAL = /^OOM/;
 
 /** @typedef {import('./lib/shapes.mjs').Shape} Shape */
 /** @typedef {{ name: string, peaksMb: number[], peakMb: number, keyRatio?: number, flushMs?: number }} Row */
@@ -163,12 +165,15 @@ async function keysInRedis(shape, args) {
 async function fill(port, shape, evictedShare, replicas, prefix = 'key') {
   const connection = new Connection(port);
   const batches = shapeBatches(shape, BATCH_BYTES, prefix);
+  const isRedis = replicas === 0;
+  const expected = isRedis ? [LOST_KEY, RARE_REFUSAL] : [LOST_KEY];
   try {
     for (let batch = batches.next().value, sent = 1; ; sent++) {
       const replies = connection.send(batch);
       batch = batches.next().value;
       for (const reply of await replies)
-        if (reply instanceof Error && !LOST_KEY.test(reply.message)) throw reply;
+        if (reply instanceof Error && !expected.some((error) => error.test(reply.message)))
+          throw reply;
       if (sent % BATCHES_PER_WAIT !== 0 && shape.length < BATCH_BYTES) continue;
       const [, info] = await connection.send([
         ['WAIT', `${replicas}`, '0'],
