@@ -8,7 +8,7 @@
  * snapshots that are discarded, until the shared code is optimized. Real clients wait at most a
  * millisecond meanwhile.
  *
- * This costs a second of CPU time and 20 MiB that stay allocated, so a server with little traffic
+ * This costs a second of CPU time and 20 to 70 MiB that stay allocated, so a quiet server
  * skips it. So does one that is busy from the start: V8 is already optimizing its code for the real
  * requests, and would have to discard that.
  */
