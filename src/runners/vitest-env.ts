@@ -1,6 +1,6 @@
 /**
  * Which values of vitest's `env` option give way to respd's. Another server's address and password do. An address that
- * already leads to respd keeps its credentials and database number.
+ * already leads to respd keeps its credentials, and every URL keeps its database number.
  */
 import { readFileSync } from 'node:fs';
 import { URL } from 'node:url';
@@ -36,16 +36,21 @@ export function replacementsOf(
 ): Replacement[] {
   const own = testVariables(server);
   const isRedirected = configs.some(({ setupFiles = [] }) => setupFiles.some(loadsRedirect));
+  const ownAddress = addressOf(server.url);
   const routeOf = (address: Address | undefined): Route => {
     if (address === undefined || !('host' in address) || !isLocalHost(address.host)) return 'other';
     if (clientPorts(server).includes(address.port)) return 'own';
     if (!isRedirected || address.port !== DEFAULT_PORT) return 'other';
     // Only the redirect leads to a server without a TCP port.
-    return own['REDIS_PORT'] === undefined ? 'own' : 'redirected';
+    return 'path' in ownAddress ? 'own' : 'redirected';
   };
+  const routeOfUrl = (url: string): Route =>
+    'path' in ownAddress && url.includes(ownAddress.path)
+      ? 'own'
+      : routeOf(orNone(() => [addressOf(url)])[0]);
   const envs = configs.map(({ env = {} }) => {
     const { REDIS_URL: url, REDIS_HOST: host, REDIS_PORT: port } = env;
-    const byUrl = url ? routeOf(orNone(() => [addressOf(url)])[0]) : undefined;
+    const byUrl = url ? routeOfUrl(url) : undefined;
     const byPort = port ? routeOf({ host: host || 'localhost', port: Number(port) }) : undefined;
     return { env, byUrl, byPort };
   });
@@ -53,7 +58,11 @@ export function replacementsOf(
   const isOtherServer = routes.length > 0 && routes.every((route) => route === 'other');
   return envs.flatMap(({ env, byUrl, byPort }) => {
     const values = { ...own };
+    // An empty address names no server. Projects use it to run without Redis.
+    for (const name of ['REDIS_URL', 'REDIS_HOST']) if (env[name] === '') delete values[name];
     if (byUrl === 'own') delete values['REDIS_URL'];
+    if (byUrl === 'other')
+      values['REDIS_URL'] = withDatabase(env['REDIS_URL']!, server.url, hasUsers);
     if (byUrl === 'redirected') values['REDIS_URL'] = withAddress(env['REDIS_URL']!, server.url);
     // As in `withAddress`, for a certificate.
     if (byPort === 'redirected' && env['REDIS_HOST'] === 'localhost') delete values['REDIS_HOST'];
@@ -99,5 +108,22 @@ function withAddress(redirected: string, serverUrl: string): string {
   url.port = port;
   // A certificate may be valid for that name only.
   if (url.protocol !== 'rediss:' || url.hostname !== 'localhost') url.hostname = hostname;
+  return url.href;
+}
+
+/**
+ * Returns the server's URL with the database of another. That URL may have led to respd too, through a redirect that
+ * `loadsRedirect` cannot see, so its login also remains if it may be that of one of the server's users.
+ */
+function withDatabase(otherUrl: string, serverUrl: string, hasUsers: boolean): string {
+  const other = URL.parse(otherUrl);
+  if (!other?.protocol.startsWith('redis') || !serverUrl.startsWith('redis')) return serverUrl;
+  const url = new URL(serverUrl);
+  const db = /^\/(\d+)$/.exec(other.pathname)?.[1] ?? other.searchParams.get('db');
+  if (db) url.pathname = `/${db}`;
+  if (hasUsers && (other.username !== '' || url.password === '')) {
+    url.username = other.username;
+    url.password = other.password;
+  }
   return url.href;
 }
