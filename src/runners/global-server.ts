@@ -16,6 +16,10 @@ export { setVariables } from '../library/environment.js';
 export { testVariables } from '../library/remote/descriptor.js';
 export { applyReplacements, changesOf, replacementsOf } from './vitest-env.js';
 
+const KEPT =
+  'A file of the initial data has changed. The server of respd/vitest keeps its data until you restart vitest, because ' +
+  'your global setup may depend on it. The servers of respd/isolate and respd/vitest/worker load the new file.';
+
 export class GlobalServer {
   private hosted: Hosted | undefined = undefined;
   /** Set after the first start. */
@@ -49,6 +53,15 @@ export class GlobalServer {
     }
     watchMainProcess(this.descriptor);
     return this.descriptor;
+  }
+
+  /** Called instead of `prepare` before a later run, if the server must not be replaced. */
+  keep(): void {
+    this.endRun();
+    const version = filesVersionOf(this.options ?? {});
+    if (version !== this.filesVersion) process.emitWarning(KEPT, { code: 'RESPD_RELOAD_FAILED' });
+    this.filesVersion = version;
+    watchMainProcess(this.descriptor!);
   }
 
   endRun(): void {

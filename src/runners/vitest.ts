@@ -20,6 +20,7 @@ import type { Replacement } from './vitest-env.js';
 interface Project {
   readonly config: {
     readonly provide?: { readonly respd?: CreateServerOptions };
+    readonly globalSetup?: string | readonly string[];
     readonly setupFiles?: readonly string[];
     readonly pool?: unknown;
     readonly browser?: { readonly enabled?: boolean };
@@ -61,6 +62,7 @@ export async function setup(project: Project = { config: {} }): Promise<() => Pr
   provide(replacements);
   let current = first;
   project.onTestsRerun?.(async () => {
+    if (configs.some(hasOwnGlobalSetup)) return server.keep();
     const next = testVariables(await server.prepare());
     for (const env of [process.env, config.env!]) applyReplacements(changesOf(current, next), env);
     current = next;
@@ -69,6 +71,11 @@ export async function setup(project: Project = { config: {} }): Promise<() => Pr
   });
   for (const each of served) watchProject(each);
   return () => server.close();
+}
+
+/** vitest runs a global setup only once, so a new server would lack its keys, and end its connections. */
+function hasOwnGlobalSetup({ globalSetup = [] }: Project['config']): boolean {
+  return [globalSetup].flat().some((file) => !/[\\/]dist[\\/]vitest\.js$/.test(file));
 }
 
 /** The setup of another project leaves its server's password in `process.env`. */
