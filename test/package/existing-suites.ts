@@ -150,10 +150,76 @@ test('uses database 1', async () => {
     runTests('vitest', 'fixed-port', `${globalSetup}, ${settings}`, code);
   });
 
+  test('with a Unix socket', () => {
+    const url = `${join(folder, 'env.sock')}?db=2`;
+    const settings = `provide: { respd: { unixsocket: '${join(folder, 'env.sock')}' } }, ${env(url)}`;
+    const code = `test('url', () => deepStrictEqual(process.env.REDIS_URL, '${url}'));`;
+    runTests('vitest', 'socket', `${globalSetup}, ${settings}`, code);
+  });
+
   test('but not an address that the redirect does not cover', () => {
     const settings = `${globalSetup}, setupFiles: ['respd/redirect'], ${env(developers.url)}`;
     runTests('vitest', 'not-kept', settings, OWN_SERVER);
   });
+});
+
+test.each([
+  ['redis://localhost:6379/1', '{}', 'redis://127.0.0.1:PORT/1'],
+  ['redis://localhost:6379?db=2', '{}', 'redis://127.0.0.1:PORT/2'],
+  ['rediss://ann:old@cache.test:6380/3', '{}', 'redis://127.0.0.1:PORT/3'],
+  ['redis://:old@localhost/1', "{ requirepass: 'new' }", 'redis://default:new@127.0.0.1:PORT/1'],
+  ['redis://ann:pw@localhost/2', "{ user: 'ann on >pw' }", 'redis://ann:pw@127.0.0.1:PORT/2'],
+  ['redis://:pw@localhost', "{ user: 'default on >pw +@all' }", 'redis://:pw@127.0.0.1:PORT'],
+  ['localhost:6379', '{}', 'redis://127.0.0.1:PORT'],
+  ['', '{}', ''],
+])("REDIS_URL %j in vitest's `env`, with the options %s, becomes %j", (url, options, expected) => {
+  const settings = `globalSetup: 'respd/vitest', env: { REDIS_URL: '${url}' }, provide: { respd: ${options} }`;
+  const code = `
+test('url', () => deepStrictEqual(process.env.REDIS_URL, '${expected}'.replace('PORT', server.port)));`;
+  runTests('vitest', 'url', settings, code);
+});
+
+/** Starts a runner in watch mode for the rest of the test. Returns a function that gives its output so far. */
+function startWatching(runner: string, root: string): () => string {
+  const child = spawn(
+    join(folder, 'node_modules/.bin', runner),
+    [runner === 'jest' ? '--watchAll' : '--watch'],
+    { cwd: join(folder, root), env: { PATH: process.env.PATH, NO_COLOR: '1' } },
+  );
+  const exited = once(child, 'exit');
+  onTestFinished(async () => {
+    child.kill();
+    await exited;
+  });
+  let output = '';
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => (output += data));
+  return () => output;
+}
+
+test("vitest's watch mode keeps the keys and connections of a project's own global setup", async () => {
+  const root = 'runners/vitest-watch-own';
+  write(`${root}/seed.redis`, 'SET plan old');
+  write(
+    `${root}/global.mjs`,
+    `import { createClient } from 'redis';
+    export default async () => {
+      const client = await createClient({ url: process.env.REDIS_URL }).connect();
+      await client.set('own', 'yes');
+      return () => client.close();
+    };`,
+  );
+  const settings = `globalSetup: ['respd/vitest', './global.mjs'], provide: { respd: { dataFile: 'seed.redis' } }`;
+  const code = (n: number) =>
+    `\ntest('a', async () => console.log('run ${n} has', String(await server.call('MGET', 'plan', 'own'))));`;
+  runTests('vitest', 'watch-own', settings, code(1));
+  const output = startWatching('vitest', root);
+  await expect.poll(output).toMatch(/run 1 has old,yes.*Waiting for/s);
+  write(`${root}/seed.redis`, 'SET plan new');
+  for (const n of [2, 3]) {
+    writeTest('vitest-watch-own/a.test.mjs', code(n));
+    await expect.poll(output).toMatch(new RegExp(`run ${n} has old,yes.*Waiting for`, 's'));
+  }
+  expect(warningsOf(output())).toEqual([expect.stringMatching(/RELOAD_FAILED.*restart vitest/)]);
 });
 
 describe.each(RUNNERS)('under %s', (runner, extension) => {
@@ -269,6 +335,23 @@ describe.each(RUNNERS)('under %s', (runner, extension) => {
     ]);
   });
 
+  test('one warning names a client that a global setup imports and connects later', () => {
+    const root = `${runner}-late-client`;
+    writeEnv(root);
+    const start = runner === 'jest' ? "await require('respd/jest')(...args);" : '';
+    write(
+      `runners/${root}/setup.cjs`,
+      `require('dotenv').config({ quiet: true });
+      const client = require('redis').createClient({ url: process.env.REDIS_URL });
+      module.exports = async (...args) => { ${start} await client.connect(); await client.close(); };`,
+    );
+    write(`runners/${root}/global.mjs`, "export { default } from './setup.cjs';");
+    const files = runner === 'jest' ? "'./setup.cjs'" : "['respd/vitest', './global.mjs']";
+    expect(warningsIn('late-client', `globalSetup: ${files}`, "test('a', () => {});")).toEqual([
+      expect.stringMatching(`:${developers.port}, .* inside the function`),
+    ]);
+  });
+
   test('a run without Redis gets no warning', () => {
     writeEnv(`${runner}-unused`);
     write(`runners/${runner}-unused/load.cjs`, OVERRIDE);
@@ -331,28 +414,16 @@ describe.each(RUNNERS)('under %s', (runner, extension) => {
       `\ntest('a', async () => console.log('run ${n} has', await server.call('GET', 'plan').catch(() => 'none'), 'at', process.env.REDIS_URL));`;
     write(`${root}/seed.redis`, 'SET plan old');
     runTests(runner, 'watch', settings, code(1));
-    const child = spawn(
-      join(folder, 'node_modules/.bin', runner),
-      [runner === 'jest' ? '--watchAll' : '--watch'],
-      { cwd: join(folder, root), env: { PATH: process.env.PATH, NO_COLOR: '1' } },
-    );
-    const exited = once(child, 'exit');
-    onTestFinished(async () => {
-      child.kill();
-      await exited;
-    });
-    let output = '';
-    for (const stream of [child.stdout, child.stderr])
-      stream.on('data', (data) => (output += data));
-    await expect.poll(() => output).toMatch(/run 1 has old.*(Ran all|Waiting for)/s);
+    const output = startWatching(runner, root);
+    await expect.poll(output).toMatch(/run 1 has old.*(Ran all|Waiting for)/s);
     write(`${root}/seed.redis`, 'SETT plan new');
     writeTest(`${runner}-watch/a.test.${extension}`, code(2));
-    await expect.poll(() => output).toMatch(/run 2 has none.*(Ran all|Waiting for)/s);
-    expect(output).toMatch(/RESPD_RELOAD_FAILED.*seed.redis:1: SETT/);
+    await expect.poll(output).toMatch(/run 2 has none.*(Ran all|Waiting for)/s);
+    expect(output()).toMatch(/RESPD_RELOAD_FAILED.*seed.redis:1: SETT/);
     write(`${root}/seed.redis`, 'SET plan new');
     writeTest(`${runner}-watch/a.test.${extension}`, code(3));
-    await expect.poll(() => output).toMatch(/run 3 has \w+ at \S+\s/);
-    expect(output).toContain(`run 3 has new at ${/run 1 has old at (\S+)/.exec(output)![1]}`);
+    await expect.poll(output).toMatch(/run 3 has \w+ at \S+\s/);
+    expect(output()).toContain(`run 3 has new at ${/run 1 has old at (\S+)/.exec(output())![1]}`);
   });
 });
 

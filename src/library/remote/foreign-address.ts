@@ -2,12 +2,25 @@
 import { readFileSync } from 'node:fs';
 import { orNone } from '../../platform/or-none.js';
 import { currentTestFile } from '../../platform/test-process.js';
-import { addressOf, DEFAULT_PORT, isLocalHost, variablesOf } from '../environment.js';
+import {
+  addressOf,
+  DEFAULT_PORT,
+  isLocalHost,
+  type Variables,
+  variablesOf,
+} from '../environment.js';
 import type { Descriptor } from './descriptor.js';
 
-/** @returns undefined unless the address is known to be a Redis server's, and the test did not choose it by a variable */
+export const IN_GLOBAL_SETUP =
+  'In a global setup or teardown, load the application inside the function, with `await import()` or `require()`.';
+
+/**
+ * @param beforeSetup the variables that respd has replaced, which an import may have read
+ * @returns undefined unless the address is known to be a Redis server's, and the test did not choose it by a variable
+ */
 export function causeOfForeign(
   current: Descriptor,
+  beforeSetup: Variables,
   host: string,
   port: number,
 ): string | undefined {
@@ -15,7 +28,10 @@ export function causeOfForeign(
   const naming = Object.keys(env).filter(
     (name) => !name.startsWith('RESPD_') && namesAddress(name, env[name], host, port),
   );
-  if (naming.length === 0 && port !== DEFAULT_PORT) return undefined;
+  const wasNamed = Object.entries(beforeSetup).some(([name, value]) =>
+    namesAddress(name, value, host, port),
+  );
+  if (naming.length === 0 && !wasNamed && port !== DEFAULT_PORT) return undefined;
   const { REDIS_PASSWORD: _, ...own } = variablesOf(current.url);
   const changed = Object.keys(own).filter((name) => env[name] !== own[name]);
   if ([...naming, ...changed].some(isStubbedByTest)) return undefined;
@@ -23,11 +39,12 @@ export function causeOfForeign(
   if (overwritten !== undefined)
     return `${overwritten} was overwritten after respd's setup. Look for a setup file that assigns it, or a .env file that is loaded with \`override\`.`;
   if (naming.length > 0)
-    return `That address is in ${naming[0]}, which respd does not set. Copy respd's REDIS_URL or REDIS_PORT to it, in a setup file that imports nothing and directly follows respd's.`;
-  const orRedirect = isLocalHost(host)
-    ? ", or load 'respd/redirect' first, in the setup files and in your own global setup"
-    : '';
-  return `Have the client read process.env.REDIS_URL${orRedirect}.`;
+    return `That address is in ${naming[0]}, which respd does not set. Copy respd's REDIS_URL or REDIS_PORT to it, in a setup file that imports nothing and directly follows respd's. A global setup that uses it must copy it too, before it loads the application.`;
+  const orRedirect =
+    isLocalHost(host) && port === DEFAULT_PORT
+      ? ", or load 'respd/redirect' first, in the setup files and in your own global setup"
+      : '';
+  return `Have the client read process.env.REDIS_URL${orRedirect}. ${IN_GLOBAL_SETUP}`;
 }
 
 function namesAddress(name: string, value: unknown, host: string, port: number): boolean {

@@ -15,7 +15,7 @@ import { watchSockets } from '../../platform/sockets.js';
 import { ThreadState } from '../../platform/thread-state.js';
 import { isLocalHost, setVariables } from '../environment.js';
 import { clientPorts, type Descriptor, descriptorOfSetup, testVariables } from './descriptor.js';
-import { causeOfForeign } from './foreign-address.js';
+import { causeOfForeign, IN_GLOBAL_SETUP } from './foreign-address.js';
 import { warnOncePerRun } from './run-warnings.js';
 
 const GUIDE = 'See docs/existing-suites.md in the respd package.';
@@ -25,9 +25,7 @@ const BEFORE_SETUP =
 const EARLIER_FILE =
   "The application still uses the server of an earlier test file, so reset() and advance() act on a server that it does not use. With vitest's " +
   "`isolate: false`, modules and their clients outlive a file. Replace 'respd/isolate' by 'respd/vitest/worker', and call server.reset() before each test.";
-const OPENED_EARLY =
-  "It did so before respd's setup was loaded. List respd's setup files first. In a global setup or teardown, load the " +
-  'application inside the function, with `await import()` or `require()`.';
+const OPENED_EARLY = `It did so before respd's setup was loaded. List respd's setup files first. ${IN_GLOBAL_SETUP}`;
 const REPLY_TYPES = '+-:$*%_';
 
 const watch = new ThreadState<ConnectionWatch>('connectionWatch');
@@ -72,6 +70,11 @@ class ConnectionWatch {
   /** In a runner's main process: the client ports of the global setups before the latest. */
   private readonly otherProjects = new Set<number>();
   private readonly warnedCodes = new Set<string>();
+  /** A runner's main process begins to watch before it sets these variables. */
+  private readonly beforeSetup = {
+    REDIS_URL: process.env['REDIS_URL'],
+    REDIS_PORT: process.env['REDIS_PORT'],
+  };
 
   /** @param run the first server that the thread has known */
   constructor(private run: Descriptor) {
@@ -115,7 +118,7 @@ class ConnectionWatch {
   }
 
   private checkForeign(host: string, port: number, knownCause?: string): void {
-    const cause = causeOfForeign(this.current, host, port);
+    const cause = causeOfForeign(this.current, this.beforeSetup, host, port);
     if (cause === undefined) return;
     const fact = `The test run has connected to ${host}:${port}, which is not respd's server.`;
     this.warn(`${fact} ${knownCause ?? cause}`, { code: 'RESPD_OTHER_SERVER' });
