@@ -191,8 +191,9 @@ export class Member {
             runId,
             isFailover: failover.state === 'failover-in-progress',
             fileError: () => this.fileError,
-            onAnswered() {
-              link.syncError = undefined;
+            onAnswered(isAdmitted) {
+              // After an admission, the last sync's error may recur, so it stays until the link is up.
+              if (!isAdmitted) link.syncError = undefined;
               failover.answered(true);
             },
           });

@@ -36,6 +36,20 @@ test('a member with a full disk lags, and does not count until it has caught up'
   await master.shows('group_acknowledging_members', '2');
 });
 
+test('a member shows that its disk is too full for a snapshot, also while it tries again', async () => {
+  const { master, second, until } = await group(3, { 'repl-diskless-sync-delay': 5 });
+  await second.restart(() => second.wipe());
+  await second.logs('Admitted');
+  second.disk.freeBytes = 0;
+  await until(() => second.field('master_sync_error'));
+  second.output = '';
+  await second.logs('Admitted');
+  expect(second.field('master_sync_error')).toContain('No space left on device');
+  second.disk.heal();
+  await master.shows('group_acknowledging_members', '2');
+  expect(second.field('master_sync_error')).toBeUndefined();
+});
+
 test('a refusal leaves INFO as soon as the master answers a join', async () => {
   const { second, until } = await servers(['orders 1 3', 'typo 2 3']);
   await until(() => second.field('master_sync_error')?.includes('in group orders'));
