@@ -3,6 +3,7 @@
  * no longer monitors a master still answers its peers.
  */
 import { addressText } from '../text/host-port.js';
+import { masterOf } from './check.js';
 import { type Fields, type Group, type Reading, Unread } from './reading.js';
 
 /** A Sentinel sends a PING to each node at least once a second. */
@@ -26,6 +27,19 @@ export function isRefusing(seen: Fields): boolean {
 /** A master that calls itself a replica counts as down after a while, although it answers that Sentinel. */
 export function isAnsweringReplica(seen: Fields): boolean {
   return seen['role-reported'] === 'slave' && Number(seen['last-ok-ping-reply']) < RECENT_MS;
+}
+
+/**
+ * Whether a Sentinel was given a replica's address. During a failover it monitors a replica too, but then it knows
+ * other servers than that replica's own replicas, and repairs this by itself.
+ */
+export function monitorsReplica({ master, replicas }: Group, all: readonly Reading[]): boolean {
+  const monitored = readingOf(master, all);
+  if (!isAnsweringReplica(master) || monitored?.role !== 'replica') return false;
+  return replicas.every((seen) => {
+    const reading = readingOf(seen, all);
+    return reading?.role === 'replica' && masterOf(reading, all).reading === monitored;
+  });
 }
 
 /** Whether a node that one Sentinel regards as down has since answered another Sentinel, or the doctor. */
@@ -54,9 +68,14 @@ export function hasLeft(peer: Fields, name: string, all: readonly Reading[]): bo
   return groups !== undefined && !groups.some((group) => group.name === name);
 }
 
+/** What each Sentinel that has been read knows of each of its masters. */
+export function allViews(all: readonly Reading[]): Group[] {
+  return all.flatMap((node) => groupsOf(node) ?? []);
+}
+
 /** What each Sentinel that has been read knows of one master. */
 export function viewsOf(name: string, all: readonly Reading[]): Group[] {
-  return all.flatMap((node) => groupsOf(node) ?? []).filter((group) => group.name === name);
+  return allViews(all).filter((group) => group.name === name);
 }
 
 export function nodesOf({ master, replicas, sentinels }: Group): Fields[] {
@@ -68,11 +87,9 @@ export function monitoredWith(
   server: Reading,
   all: readonly Reading[],
 ): { name: string; master: Reading | undefined } | undefined {
-  const group = all
-    .flatMap((node) => groupsOf(node) ?? [])
-    .find(({ master, replicas }) =>
-      [master, ...replicas].some((seen) => readingOf(seen, [server])),
-    );
+  const group = allViews(all).find(({ master, replicas }) =>
+    [master, ...replicas].some((seen) => readingOf(seen, [server])),
+  );
   return group && { name: group.name, master: readingOf(group.master, all) };
 }
 

@@ -20,6 +20,7 @@ import {
 } from '../check.js';
 import { isMember, mistakeOf } from '../group-views.js';
 import type { Failure, Reading } from '../reading.js';
+import { allViews, monitorsReplica, readingOf } from '../sentinel-views.js';
 
 const GUARD = 'replica-refuse-empty-master';
 /** The default of `min-replicas-max-lag`. */
@@ -218,6 +219,10 @@ function linkCure(
   if (awaitsGroup)
     return "The master's synchronous group does not serve. Cure the master's finding group-down.";
   const caution = isMember(replica) ? '' : ` ${ONLY_WITH_DATA}`;
+  const isMonitoredAsMaster = allViews(all).some(
+    (group) => readingOf(group.master, all) === replica && monitorsReplica(group, all),
+  );
+  if (!isUp && isMonitoredAsMaster) return 'Cure the finding monitors-replica.';
   // A failover would demote a replica that was promoted by hand, and discard its writes.
   if (!isUp && failsOver(replica, all))
     return `If the master is down, wait for the failover, and do not promote a replica by hand. If no failover happens, run the doctor again.${caution}`;

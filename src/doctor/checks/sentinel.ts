@@ -1,14 +1,14 @@
 /** Checks of what the Sentinels know: whether each master is up, and could fail over. */
-import { type Check, found, ONLY_WITH_DATA } from '../check.js';
+import { type Check, found, masterOf, ONLY_WITH_DATA } from '../check.js';
 import { isMember } from '../group-views.js';
 import type { Fields, Group, Reading } from '../reading.js';
 import {
   addressOf,
   hasLeft,
-  isAnsweringReplica,
   isDownForAll,
   isRefusing,
   isSdown,
+  monitorsReplica,
   nodesOf,
   readingOf,
   viewsOf,
@@ -17,6 +17,9 @@ import { sameHost } from './replication.js';
 
 const ONE_MEMBER_LEFT =
   'Its synchronous group does not serve with one member. If the others are lost for good, see docs/synchronous-groups.md.';
+
+const MASTER_MISSING =
+  'Its own master does not answer, and the Sentinels will not replace it. If that master is lost, make sure that it stays down, send this replica `REPLICAOF NO ONE` and `CONFIG REWRITE`, and leave the Sentinels as they are. Otherwise continue only when that master is back.';
 
 export const SENTINEL: readonly Check[] = [
   {
@@ -27,11 +30,14 @@ export const SENTINEL: readonly Check[] = [
         const { master, name } = group;
         const replica = readingOf(master, all)!;
         const monitor = `${name} ${replica.text('master_host')} ${replica.text('master_port')} ${master['quorum']}`;
+        const repoint = `Send each Sentinel \`SENTINEL REMOVE ${name}\`, and then \`SENTINEL MONITOR ${monitor}\`. If that server is a replica too, use its master. A host name needs \`resolve-hostnames yes\`. Then repeat its settings with SENTINEL SET, including any auth-pass.`;
+        const isMasterUp =
+          replica.text('master_link_status') === 'up' || masterOf(replica, all).reading;
         yield found(
           'critical',
           [
             `The server that Sentinels monitor as the master of ${name} is a replica.`,
-            `Send each Sentinel \`SENTINEL REMOVE ${name}\`, and then \`SENTINEL MONITOR ${monitor}\`. If that server is a replica too, use its master. A host name needs \`resolve-hostnames yes\`. Then repeat its settings with SENTINEL SET, including any auth-pass.`,
+            isMasterUp ? repoint : `${MASTER_MISSING} ${repoint}`,
           ],
           { name },
           addressOf(master),
@@ -177,12 +183,6 @@ function serverLogin(name: string): string {
 /** During a full fetch, the master of a synchronous group answers only the Sentinels with an error. */
 function asksForFailover(seen: Fields, all: readonly Reading[]): boolean {
   return isRefusing(seen) && readingOf(seen, all)?.text('group_term') === '0';
-}
-
-/** A Sentinel that knows replicas of such a master, as during a failover, repairs this by itself. */
-function monitorsReplica({ master, replicas }: Group, all: readonly Reading[]): boolean {
-  const isReplica = isAnsweringReplica(master) && readingOf(master, all)?.role === 'replica';
-  return isReplica && replicas.length === 0;
 }
 
 /** A Sentinel that is cut off from a master learns nothing new of that master's replicas and Sentinels. */

@@ -258,6 +258,46 @@ export const SENTINEL: readonly Case[] = [
     },
   },
   {
+    finding: 'critical monitors-replica',
+    about: 'the Sentinels were given the address of a replica that has a replica',
+    only: 'REDIS_8_SERVER',
+    deployment: withSentinels,
+    async cause(scene) {
+      await sendToSentinels(scene, 'SENTINEL REMOVE m');
+      const last = await scene.start(`replicaof 127.0.0.1 ${scene.replica.port}`);
+      await scene.whilePaused(() => scene.expectLinked());
+      await sendToSentinels(scene, `SENTINEL MONITOR m 127.0.0.1 ${scene.replica.port} 2`);
+      for (const each of scene.sentinels) await each.until('SENTINEL REPLICAS m', `${last.port}`);
+    },
+    async follow(cure, { sentinels }) {
+      await cure.send('SENTINEL REMOVE', {}, sentinels);
+      await cure.send('SENTINEL MONITOR', {}, sentinels);
+    },
+  },
+  {
+    finding: 'critical monitors-replica',
+    about: "the Sentinels were given the replica's address, and the master is lost",
+    deployment: withSentinels,
+    async cause(scene) {
+      await sendToSentinels(scene, 'SENTINEL REMOVE m');
+      await sendToSentinels(scene, `SENTINEL MONITOR m 127.0.0.1 ${scene.replica.port} 2`);
+      scene.worker.isPaused = true;
+      await scene.expectLinked();
+      await stop(scene.master);
+      await scene.replica.until('INFO replication', 'master_link_status:down');
+    },
+    async follow(cure, scene) {
+      const { master, replica } = scene;
+      expect(cure.others.map((other) => other.cure).join()).not.toContain('wait for the failover');
+      await cure.send('REPLICAOF NO ONE');
+      await cure.send('CONFIG REWRITE');
+      appendFileSync(master.file, `\nreplicaof 127.0.0.1 ${replica.port}\n`);
+      await master.run();
+      [scene.master, scene.replica] = [replica, master];
+      scene.worker.isPaused = false;
+    },
+  },
+  {
     finding: 'warning few-sentinels',
     about: 'two of three no longer monitor the master',
     deployment: withSentinels,
