@@ -50,6 +50,7 @@ export class HeapGauge {
    */
   isTransient = false;
   private hasBegunCollection = false;
+  private repeatedMeasurement = 0;
 
   constructor(private readonly heap: Heap) {}
 
@@ -108,6 +109,22 @@ export class HeapGauge {
     const { measurements } = this;
     this.sample();
     if (this.measurements !== measurements) this.isTransient = true;
+  }
+
+  /**
+   * Samples the heap, for a caller that gives up data above HeapMark.Exhausted. A measurement from inside a command
+   * is first repeated once, because the objects of a script may since have become garbage.
+   */
+  isSurelyExhausted(): boolean {
+    this.sample();
+    if (!this.isAbove(HeapMark.Exhausted)) return false;
+    if (this.isTransient && this.repeatedMeasurement !== this.measurements) {
+      this.measure();
+      this.repeatedMeasurement = this.measurements;
+      // The command may still be running.
+      this.isTransient = true;
+    }
+    return this.isAbove(HeapMark.Exhausted);
   }
 
   /** Runs a full collection to measure `liveBytes` exactly. */

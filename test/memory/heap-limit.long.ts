@@ -7,7 +7,7 @@ import { WIDE_MAX_BYTES, WIDE_MAX_MEMBERS } from '../../src/keyspace/wide-limits
 import { v8Heap } from '../../src/platform/v8-heap.js';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
-import { ask, run, text } from '../support/resp-client.js';
+import { ask, run, showReply, text } from '../support/resp-client.js';
 import { execFileSync } from '../support/run-sync.js';
 import { ServerProcess } from '../support/server-process.js';
 import { HEAP_LOADS } from './heap-loads.js';
@@ -66,6 +66,17 @@ describe('a full heap', () => {
       text: expect.stringMatching(/OOM|not enough memory/),
     });
     expect(await text(client, 'PING')).toBe('+PONG');
+  });
+
+  test('loses no document of an index, if a script catches the error and then queries', async () => {
+    const [client] = await start(80);
+    await run(client, 'FT.CREATE i SCHEMA t TEXT');
+    const script = `
+      for i = 1, 20 do redis.call('HSET', ARGV[1] .. i, 't', 'x') end
+      pcall(function() local t = {} for i = 1, 1e9 do t[i] = {i} end end)
+      return redis.call('FT.SEARCH', 'i', '*', 'LIMIT', 0, 0)[1]`;
+    for (const round of [1, 2, 3])
+      expect(showReply(await client.send('EVAL', script, 0, `${round}:`))).toBe(`:${20 * round}`);
   });
 
   test('aborts a script that reads more small elements than fit', async () => {

@@ -35,7 +35,7 @@ import type { Database } from '../../../keyspace/database.js';
 import type { KeyspaceObserver } from '../../../keyspace/events.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
 import type { ModuleData } from '../../../persistence/rdb/module-data.js';
-import { HeapMark, processHeap } from '../../../platform/heap-gauge.js';
+import { processHeap } from '../../../platform/heap-gauge.js';
 import { Args } from '../../../resp/args.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { type Cursor, Cursors, type ShardCursor } from '../aggregate/cursors.js';
@@ -553,6 +553,5 @@ function isUnbuilt({ docs, skippedOrder }: SearchIndex): boolean {
  * have no command to refuse.
  */
 function heapHasRoom(): boolean {
-  processHeap.sample();
-  return !processHeap.isAbove(HeapMark.Exhausted);
+  return !processHeap.isSurelyExhausted();
 }
