@@ -75,6 +75,8 @@ onBoth((servers) => {
     await replica.text(`REPLICAOF 127.0.0.1 ${master.port}`);
     if (state === 'is online') await inSync(master, replica);
     else if (state === 'loads') await replica.process.logs(/Loading DB in memory/);
+    // A transfer that began after the freeze would fill the kernel's buffers, which looks like progress.
+    else if (state.endsWith('from disk')) await replica.process.logs(/receiving \d+ bytes/);
     else await replica.process.logs(/Full resync from master|Starting to receive RDB|PSYNC is not/);
     signal(replica, 'SIGSTOP');
     await writeUntilDropped(master);

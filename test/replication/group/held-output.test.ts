@@ -9,11 +9,16 @@ const SLOW = `EVAL "redis.call('SET', 'a', 1) redis.call('PUBLISH', 'c', 'm') fo
 const MESSAGE = '["message" "c" "m"]';
 const INVALIDATION = '>["invalidate" ["k"]]';
 
+/** A script looks at the clock by real time, so on a loaded machine it would take any number of slices. */
+const MAX_SLICES = 100;
+
 /** Makes a script's slices short, and lets each take simulated time. */
 async function pair() {
   const rig = await group(2);
   const { host, server } = rig.master;
+  let slices = 0;
   vi.spyOn(server.scripting.calls, 'shouldYield').mockImplementation(() => {
+    if (++slices > MAX_SLICES) return false;
     host.world.spentUs += 500;
     return true;
   });
