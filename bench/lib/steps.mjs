@@ -10,6 +10,7 @@
  */
 import { Session } from 'node:inspector';
 import { pathToFileURL } from 'node:url';
+import { setFlagsFromString } from 'node:v8';
 import {
   declarationsOf,
   familiesOf,
@@ -29,6 +30,8 @@ const SIZES = [100, 1000, 10_000].map((count) => ({ count, bytes: 10 * count }))
 const GRAPH_SAMPLES = 8;
 
 process.env.RESPD_SIMD = '0';
+// V8's optimized code loses counts, and when it takes over depends on the machine's load.
+setFlagsFromString('--no-turbofan --no-maglev');
 // With source maps, the library does not use its cached bytecode, which has no counters.
 process.setSourceMapsEnabled(true);
 const library = pathToFileURL(process.argv[2]);
