@@ -222,9 +222,8 @@ function linkCure(
   const isMonitoredAsMaster = allViews(all).some(
     (group) => readingOf(group.master, all) === replica && monitorsReplica(group, all),
   );
-  if (!isUp && isMonitoredAsMaster) return 'Cure the finding monitors-replica.';
   // A failover would demote a replica that was promoted by hand, and discard its writes.
-  if (!isUp && failsOver(replica, all))
+  if (!isUp && failsOver(replica, all) && !isMonitoredAsMaster)
     return `If the master is down, wait for the failover, and do not promote a replica by hand. If no failover happens, run the doctor again.${caution}`;
   if (state === 'absent')
     return `The doctor cannot connect to the master either. If Sentinels monitor it, run the doctor on a Sentinel instead. Otherwise start the master again.${caution} If the master is lost, promote a ${isMember(replica) ? 'member' : 'replica'} with \`REPLICAOF NO ONE\`. ${FOLLOW_NEW_MASTER}`;

@@ -18,8 +18,8 @@ import { sameHost } from './replication.js';
 const ONE_MEMBER_LEFT =
   'Its synchronous group does not serve with one member. If the others are lost for good, see docs/synchronous-groups.md.';
 
-const MASTER_MISSING =
-  'Its own master does not answer, and the Sentinels will not replace it. If that master is lost, make sure that it stays down, send this replica `REPLICAOF NO ONE` and `CONFIG REWRITE`, and leave the Sentinels as they are. Otherwise continue only when that master is back.';
+const MASTER_LOST =
+  'If that master is lost for good, leave the Sentinels as they are, make sure that it stays down, and send this replica `REPLICAOF NO ONE` and `CONFIG REWRITE`.';
 
 export const SENTINEL: readonly Check[] = [
   {
@@ -30,14 +30,11 @@ export const SENTINEL: readonly Check[] = [
         const { master, name } = group;
         const replica = readingOf(master, all)!;
         const monitor = `${name} ${replica.text('master_host')} ${replica.text('master_port')} ${master['quorum']}`;
-        const repoint = `Send each Sentinel \`SENTINEL REMOVE ${name}\`, and then \`SENTINEL MONITOR ${monitor}\`. If that server is a replica too, use its master. A host name needs \`resolve-hostnames yes\`. Then repeat its settings with SENTINEL SET, including any auth-pass.`;
-        const isMasterUp =
-          replica.text('master_link_status') === 'up' || masterOf(replica, all).reading;
         yield found(
           'critical',
           [
             `The server that Sentinels monitor as the master of ${name} is a replica.`,
-            isMasterUp ? repoint : `${MASTER_MISSING} ${repoint}`,
+            `First check that its master ${masterOf(replica, all).address} answers. If so, send each Sentinel \`SENTINEL REMOVE ${name}\`, and then \`SENTINEL MONITOR ${monitor}\`. If that server is a replica too, use its master. A host name needs \`resolve-hostnames yes\`. Then repeat its settings with SENTINEL SET, including any auth-pass. ${MASTER_LOST}`,
           ],
           { name },
           addressOf(master),
