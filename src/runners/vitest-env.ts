@@ -1,6 +1,6 @@
 /**
  * Which values of vitest's `env` option give way to respd's. Another server's address and password do. An address that
- * already leads to respd keeps its credentials, and every URL keeps its database number.
+ * already leads to respd keeps its credentials, and every URL keeps its database number and query string.
  */
 import { readFileSync } from 'node:fs';
 import { URL } from 'node:url';
@@ -112,15 +112,15 @@ function withAddress(redirected: string, serverUrl: string): string {
 }
 
 /**
- * Returns the server's URL with the database of another. That URL may have led to respd too, through a redirect that
+ * Returns the server's URL with the database and the client options of another. That URL may have led to respd too, through a redirect that
  * `loadsRedirect` cannot see, so its login also remains if it may be that of one of the server's users.
  */
 function withDatabase(otherUrl: string, serverUrl: string, hasUsers: boolean): string {
   const other = URL.parse(otherUrl);
   if (!other?.protocol.startsWith('redis') || !serverUrl.startsWith('redis')) return serverUrl;
   const url = new URL(serverUrl);
-  const db = /^\/(\d+)$/.exec(other.pathname)?.[1] ?? other.searchParams.get('db');
-  if (db) url.pathname = `/${db}`;
+  url.pathname = other.pathname;
+  url.search = other.search;
   if (hasUsers && (other.username !== '' || url.password === '')) {
     url.username = other.username;
     url.password = other.password;

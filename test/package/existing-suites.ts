@@ -165,7 +165,8 @@ test('uses database 1', async () => {
 
 test.each([
   ['redis://localhost:6379/1', '{}', 'redis://127.0.0.1:PORT/1'],
-  ['redis://localhost:6379?db=2', '{}', 'redis://127.0.0.1:PORT/2'],
+  ['redis://localhost:6379?db=2', '{}', 'redis://127.0.0.1:PORT?db=2'],
+  ['redis://localhost/?keyPrefix=app:', '{}', 'redis://127.0.0.1:PORT/?keyPrefix=app:'],
   ['rediss://ann:old@cache.test:6380/3', '{}', 'redis://127.0.0.1:PORT/3'],
   ['redis://:old@localhost/1', "{ requirepass: 'new' }", 'redis://default:new@127.0.0.1:PORT/1'],
   ['redis://ann:pw@localhost/2', "{ user: 'ann on >pw' }", 'redis://ann:pw@127.0.0.1:PORT/2'],
@@ -177,6 +178,17 @@ test.each([
   const code = `
 test('url', () => deepStrictEqual(process.env.REDIS_URL, '${expected}'.replace('PORT', server.port)));`;
   runTests('vitest', 'url', settings, code);
+});
+
+test("one warning names an empty REDIS_URL in vitest's `env`, if a client then uses the default address", () => {
+  const code = `
+test('connects', () => new Promise((done) => {
+  const socket = new Socket().on('error', done).connect(6379, () => done(socket.destroy()));
+}));`;
+  const settings = "globalSetup: 'respd/vitest', env: { REDIS_URL: '' }";
+  expect(warningsOf(runTests('vitest', 'empty', settings, code))).toEqual([
+    expect.stringContaining('REDIS_URL is empty'),
+  ]);
 });
 
 /** Starts a runner in watch mode for the rest of the test. Returns a function that gives its output so far. */

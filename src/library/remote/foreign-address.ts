@@ -40,6 +40,8 @@ export function causeOfForeign(
     return `${overwritten} was overwritten after respd's setup. Look for a setup file that assigns it, or a .env file that is loaded with \`override\`.`;
   if (naming.length > 0)
     return `That address is in ${naming[0]}, which respd does not set. Copy respd's REDIS_URL or REDIS_PORT to it, in a setup file that imports nothing and directly follows respd's. A global setup that uses it must copy it too, before it loads the application.`;
+  if (env['REDIS_URL'] === '')
+    return "REDIS_URL is empty. Remove it from vitest's `env` option, or from the file that sets it.";
   const orRedirect =
     isLocalHost(host) && port === DEFAULT_PORT
       ? ", or load 'respd/redirect' first, in the setup files and in your own global setup"
