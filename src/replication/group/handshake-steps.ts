@@ -15,7 +15,7 @@ export interface JoinParts {
   /** Why the last promise could not be saved. */
   fileError(): string | undefined;
   /** The other server has answered as a master of this group. */
-  onAnswered(isAdmitted: boolean): void;
+  onAnswered(): void;
 }
 
 /** The replies of a server without the directive, and of one that lacks it. */
@@ -64,7 +64,7 @@ export class Join extends Step {
     const answer = parseAnswer(line);
     if (answer === undefined) return this.refused(line);
     this.isFailover = false;
-    onAnswered(answer.kind === 'admit');
+    onAnswered();
     if (answer.kind === 'wait') {
       if (answer.reason !== this.reason) log.notice(`Waiting to be admitted. ${answer.reason}`);
       this.reason = answer.reason;

@@ -180,6 +180,7 @@ export class Member {
     const { group, own } = this;
     const { failover, link, log, runId } = this.parts;
     const source = this.leadership?.leader.source;
+    const wasAdmitted = this.step?.goal !== undefined;
     own.advance();
     this.step =
       source !== undefined
@@ -191,9 +192,9 @@ export class Member {
             runId,
             isFailover: failover.state === 'failover-in-progress',
             fileError: () => this.fileError,
-            onAnswered(isAdmitted) {
-              // After an admission, the last sync's error may recur, so it stays until the link is up.
-              if (!isAdmitted) link.syncError = undefined;
+            onAnswered() {
+              // An answer ends a refusal of the join. An error of the sync itself may recur, so it stays.
+              if (!wasAdmitted) link.syncError = undefined;
               failover.answered(true);
             },
           });

@@ -58,6 +58,18 @@ test('a refusal leaves INFO as soon as the master answers a join', async () => {
   expect(second.field('master_sync_error')).toBeUndefined();
 });
 
+test('a refusal also leaves INFO if a serving master admits the member at once', async () => {
+  const { third, until } = await group(3, { 'repl-diskless-sync-delay': 5 });
+  await third.restart(() => third.wipe());
+  expect(await third.ask('CONFIG SET synchronous-group "typo 3 3"')).toBe('+OK');
+  await until(() => third.field('master_sync_error')?.includes('in group orders'));
+  third.output = '';
+  await third.ask('CONFIG SET synchronous-group "orders 3 3"');
+  await third.logs('Admitted');
+  expect(third.field('master_link_status')).toBe('down');
+  expect(third.field('master_sync_error')).toBeUndefined();
+});
+
 test('only a master that no member has joined suggests that the mode is meant to be off', async () => {
   const { master, second, until } = await servers(['orders 1 3', '', '']);
   await until(() => master.field('group_waiting')?.includes('is meant to be off'));
