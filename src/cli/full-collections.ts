@@ -21,6 +21,8 @@ const RESERVE_BYTES = 512 * MIB;
 const HEAP_FACTOR = 4;
 /** At half of the heap limit, V8 would collect in one pause. */
 const RESERVE_MAX_SHARE = 0.25;
+/** V8 marks a heap below this size within a few turns of the event loop. */
+const SMALL_HEAP_BYTES = 32 * MIB;
 
 let missingSegments = 0;
 
@@ -40,14 +42,18 @@ function fillReserve(arenaBytes: number): void {
   if (bytes < RESERVE_MIN_BYTES) return;
   if ((softLimit('address space') ?? softLimit('data size')) !== undefined) return;
   missingSegments = Math.floor(bytes / SEGMENT_BYTES);
-  setImmediate(reserveSegment);
+  setImmediate(reserveSegments, heapBytes < SMALL_HEAP_BYTES ? missingSegments : 1);
 }
 
-/** One per turn, because each allocation pays for a step of marking. */
-function reserveSegment(): void {
+/**
+ * Each allocation pays for a step of marking, so a large heap gets one segment per turn. A small one gets all at once:
+ * its steps are short, and its collection would end before the reserve is full.
+ */
+function reserveSegments(perTurn: number): void {
   try {
-    segmentReserve.segments.push(new Uint8Array(SEGMENT_BYTES));
-    if (--missingSegments > 0) setImmediate(reserveSegment);
+    for (let i = 0; i < perTurn; i++) segmentReserve.segments.push(new Uint8Array(SEGMENT_BYTES));
+    missingSegments -= perTurn;
+    if (missingSegments > 0) setImmediate(reserveSegments, perTurn);
   } catch {
     // The system does not overcommit, and others may need the rest.
     segmentReserve.segments.length = 0;
