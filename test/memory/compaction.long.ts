@@ -6,6 +6,7 @@ import type { CreateServerOptions } from '../../src/index.js';
 import { defragment } from '../../src/keyspace/defrag/pass.js';
 import { Keyspace } from '../../src/keyspace/keyspace.js';
 import { Snapshot } from '../../src/persistence/snapshot/snapshot.js';
+import { ManualClock } from '../../src/server/clock/clock.js';
 import { Opened } from '../support/opened.js';
 import { recount } from '../support/recount.js';
 import { seeded } from '../support/seeded.js';
@@ -95,6 +96,9 @@ test('loading an AOF compacts as the running server did', async () => {
   await redis.config('SET', 'maxmemory-policy', 'noeviction');
   const digest = await redis.call('DEBUG', 'DIGEST');
   await server.close();
+  // The compactor's slices are timed, so a busy machine would shorten them. A typical step takes about 10 µs.
+  let micros = 0;
+  vi.spyOn(ManualClock.prototype, 'micros').mockImplementation(() => (micros += 10));
   const loaded = await start({ ...options, 'maxmemory-policy': 'noeviction', clock: 'manual' });
   expect(loaded.resident()).toBeLessThan(1.15 * LIMIT + 12 * MIB);
   expect(await loaded.redis.call('DEBUG', 'DIGEST')).toBe(digest);
