@@ -88,11 +88,25 @@ const INTERRUPTIONS: Record<string, Run> = {
   'incoming packets lost': cut((own, rest) => [packets(rest, own)]),
 };
 
+/** Makes a replica the Sentinels' first choice. */
+async function prefer(deployment: Deployment, { server }: Machine): Promise<void> {
+  await server.configure('replica-priority 1');
+  const isPreferred = new RegExp(` ip ${server.ip} ((?! ip ).)* slave-priority 1 `);
+  for (const each of deployment.sentinels) await each.until('SENTINEL REPLICAS m', isPreferred);
+}
+
+/** A planned failover to one particular replica. */
+export async function handOver(deployment: Deployment, successor: Machine): Promise<void> {
+  const master = await deployment.settle();
+  await prefer(deployment, successor);
+  await successor.sentinel.until('SENTINEL FAILOVER m', '+OK');
+  await deployment.outlast(master);
+  await successor.server.configure('replica-priority 100');
+}
+
 async function promoteLagging(deployment: Deployment, { master, replica }: Roles): Promise<void> {
   const { network } = deployment.rig;
-  await replica.server.configure('replica-priority 1');
-  const isPreferred = new RegExp(` ip ${replica.server.ip} ((?! ip ).)* slave-priority 1 `);
-  for (const each of deployment.sentinels) await each.until('SENTINEL REPLICAS m', isPreferred);
+  await prefer(deployment, replica);
   network.drop(between([master.server], [replica.server]));
   await sleep(LAG_MS);
   await master.server.close();

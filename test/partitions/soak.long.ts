@@ -13,7 +13,7 @@ import { Opened } from '../support/opened.js';
 import { lacks } from '../support/requirements.js';
 import { auditJobs } from './audits.js';
 import { Deployment, type Machine } from './deployment.js';
-import { apply, castRoles, FAULTS, SEED } from './faults.js';
+import { apply, castRoles, FAULTS, handOver, SEED } from './faults.js';
 import type { Host } from './host.js';
 import { PRIVATE_NETWORK } from './network.js';
 
@@ -83,10 +83,20 @@ describe.skipIf(lacks(PRIVATE_NETWORK))('a soak', { timeout: LENGTH_MS + 600_000
     const samples: Usage[][] = machines.map(() => []);
     const seconds: number[] = [];
     const beganAt = Date.now();
-    while (Date.now() < beganAt + LENGTH_MS) {
-      await applyRandomFault(deployment, random, machines[0]);
+    const sample = async () => {
       seconds.push(Math.round((Date.now() - beganAt) / 1000));
       for (const [i, { server }] of machines.entries()) samples[i].push(await usageOf(server));
+    };
+    // A master needs more memory than a replica, so each member serves once before the faults begin.
+    for (const successor of [...machines.slice(1), machines[0]]) {
+      await sleep(PERIOD_MS / 2);
+      await handOver(deployment, successor);
+      await sample();
+    }
+    let faults = 0;
+    for (const endsAt = Date.now() + LENGTH_MS; Date.now() < endsAt; faults++) {
+      await applyRandomFault(deployment, random, machines[0]);
+      await sample();
     }
     for (const [i, own] of samples.entries()) {
       console.log(usageTable(`seat ${i + 1}${i === 0 ? ', never killed' : ''}`, seconds, own));
@@ -96,7 +106,7 @@ describe.skipIf(lacks(PRIVATE_NETWORK))('a soak', { timeout: LENGTH_MS + 600_000
     const [jobs] = applications.clients;
     const { appliedTwice, lost } = await auditJobs(jobs, (await deployment.settle()).server);
     console.log(
-      `Seed ${SEED}, ${seconds.length} faults: ${lost.length} of ${jobs.writes.length} jobs lost, ` +
+      `Seed ${SEED}, ${faults} faults: ${lost.length} of ${jobs.writes.length} jobs lost, ` +
         `${appliedTwice} run twice`,
     );
     expect(lost).toEqual([]);
