@@ -11,6 +11,7 @@ const NO_HINT: CommandHint = { hint: '', begun: '', completions: [] };
 export function consoleHints(field: HTMLInputElement) {
   const element = el('div', { class: 'hints note', id: 'hints', tabIndex: -1 });
   let timer: number | undefined;
+  let shownLine = '';
   const withHint = async (use: (reply: CommandHint) => void) => {
     const line = field.value;
     // Running the line reports whatever makes this fail.
@@ -19,7 +20,7 @@ export function consoleHints(field: HTMLInputElement) {
   };
   const update = () => {
     clearTimeout(timer);
-    if (field.value.trim() === '') element.replaceChildren();
+    if (field.value.trim() === '') show(NO_HINT);
     else timer = setTimeout(() => withHint(show), DELAY_MS);
   };
   const complete = (line: string, begun: string, word: string) => {
@@ -29,6 +30,9 @@ export function consoleHints(field: HTMLInputElement) {
   };
   const show = ({ begun, completions, hint }: CommandHint) => {
     const line = field.value;
+    // Replacing the buttons would take the focus from one of them.
+    if (line === shownLine) return;
+    shownLine = line;
     // After a space, the hint already names the options.
     const offered = begun === '' && hint !== '' ? [] : completions;
     const buttons = offered.slice(0, SHOWN_COMPLETIONS).map((word) => {
@@ -45,10 +49,11 @@ export function consoleHints(field: HTMLInputElement) {
     const isAtWord = field.selectionStart === field.value.length && /\S$/.test(field.value);
     if (event.key !== 'Tab' || event.shiftKey || !isAtWord) return;
     event.preventDefault();
-    withHint(({ begun, completions }) => {
-      const word = commonStart(completions);
-      if (word.length > begun.length) complete(field.value, begun, word);
-      else element.focus();
+    withHint((reply) => {
+      const word = commonStart(reply.completions);
+      if (word.length > reply.begun.length) return complete(field.value, reply.begun, word);
+      show(reply);
+      element.focus();
     });
   });
   return { element, update };

@@ -55,6 +55,28 @@ describeUi('the console', (ui) => {
     expect(await page.locator('.hints').innerText()).toBe('');
   });
 
+  it('lets a fast typist reach a completion by Tab, and keeps the focus there', async () => {
+    const { page } = ui;
+    const field = page.getByLabel('Command');
+    const focused = () => page.evaluate('document.activeElement.className');
+    ui.allowWrites();
+    await page.clock.install({ time: 0 });
+    await ui.open('#console');
+    await expect.poll(() => page.evaluate('document.activeElement.tagName')).toBe('INPUT');
+    await page.clock.pauseAt(3_600_000);
+    await field.fill('ge');
+    await field.press('Tab');
+    await expect.poll(focused).toContain('hints');
+    await page.keyboard.press('Tab');
+    expect(await focused()).toBe('key');
+    // Only now does the pause in typing end, which requests the same hints again.
+    const response = page.waitForResponse(/command-hint/);
+    await page.clock.resume();
+    await (await response).finished();
+    await page.keyboard.press('Enter');
+    expect(await field.inputValue()).toMatch(/^ge\w+/);
+  });
+
   it("applies the user's ACL rules", async () => {
     ui.allowWrites();
     await ui.loginWith('~a', '~b', '+@all', '-del');
