@@ -49,7 +49,8 @@ export const REPLICATION: readonly Case[] = [
     about: 'the only replica has ended',
     lines: ['min-replicas-to-write 1'],
     cause: ({ replica }) => stop(replica),
-    async follow(cure, { replica, worker }) {
+    async follow(cure, scene) {
+      const { replica, worker } = scene;
       expect(cure.findings[0].figures).toEqual({ good: 0, needed: 1 });
       await cure.send('CONFIG SET min-replicas-to-write');
       await worker.expectProgress();
@@ -57,6 +58,7 @@ export const REPLICATION: readonly Case[] = [
       await replica.run();
       await cure.send('CONFIG SET min-replicas-to-write 1');
       await worker.expectProgress();
+      await scene.whilePaused(() => scene.expectLinked());
       await stop(replica);
       await cure.next('critical replicas-refuse');
       await replica.run();
