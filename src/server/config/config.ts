@@ -98,7 +98,7 @@ export class Config {
   };
   /** Whether a dataset is being loaded. Some directives cannot be changed during that time. */
   isLoading: () => boolean = () => false;
-  private readonly stored: Record<string, unknown> = {};
+  private readonly stored: Record<string, unknown>;
   private readonly hooks: Hook[] = [];
   /** The directives that have been set at startup. */
   private readonly mentioned = new Set<DirectiveName>();
@@ -110,12 +110,8 @@ export class Config {
   private running: Promise<SetResult> | undefined = undefined;
 
   constructor(private readonly host: ConfigHost) {
-    const values: Record<string, unknown> = {};
-    this.values = values as DirectiveValues;
-    for (const [name, directive] of Object.entries(DIRECTIVES)) {
-      this.stored[name] = directive.default;
-      values[name] = (directive as AnyDirective).kind.toValue(directive.default);
-    }
+    this.stored = byDirective((directive) => directive.default);
+    this.values = byDirective((each) => each.kind.toValue(each.default)) as DirectiveValues;
     this.store('dir', host.workingDirectory);
   }
 
@@ -515,6 +511,15 @@ export class Config {
 
 function directiveOf(name: DirectiveName): AnyDirective {
   return DIRECTIVES[name] as AnyDirective;
+}
+
+/**
+ * Returns an object with a property for each directive. If a loop added them by assignment, V8 would turn the
+ * object into a hash table, which is slower to read, and a hundred times slower for `set` to copy.
+ */
+function byDirective(valueFor: (directive: AnyDirective) => unknown): Record<string, unknown> {
+  const names = Object.keys(DIRECTIVES) as DirectiveName[];
+  return Object.fromEntries(names.map((name) => [name, valueFor(directiveOf(name))]));
 }
 
 /** Redis splits a CONFIG SET value at single spaces, and ignores quotes. */

@@ -1,3 +1,4 @@
+import { setFlagsFromString } from 'node:v8';
 import { describe, expect, it } from 'vitest';
 import type { Config, SetResult } from '../../../src/server/config/config.js';
 import { ConfigError } from '../../../src/server/config/config-error.js';
@@ -24,6 +25,21 @@ const failed = (name: string, reason: string): string =>
 
 const setDirective = (config, name, value) =>
   loadConfig(config, new MemoryFiles(), { options: { [name]: value } });
+
+function hasFastProperties(object) {
+  setFlagsFromString('--allow-natives-syntax');
+  try {
+    return new Function('object', 'return %HasFastProperties(object)')(object);
+  } finally {
+    setFlagsFromString('--no-allow-natives-syntax');
+  }
+}
+
+it('keeps its values out of a hash table, which would slow every read and CONFIG SET', () => {
+  const config = makeConfig();
+  setNow(config, 'hz', '20', 'maxmemory', '100gb');
+  expect([config.values, config.stored].map(hasFastProperties)).toEqual([true, true]);
+});
 
 describe('CONFIG GET', () => {
   it('returns each name once, however many patterns match it', () => {
