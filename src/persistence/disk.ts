@@ -37,7 +37,7 @@ import {
   syncFolderLater,
 } from './file-system.js';
 import { type OpenedLock, openLock } from './kernel-lock.js';
-import { openNewFile } from './new-file.js';
+import { FOLDER_MODE, openNewFile } from './new-file.js';
 
 export type { Done };
 
@@ -116,9 +116,6 @@ export interface Disk {
   removeLater(path: string, done: Done): void;
 }
 
-const AOF_MODE = 0o644;
-const RDB_MODE = 0o666;
-const FOLDER_MODE = 0o755;
 /** The next startup must be able to append to the file, whatever mode it inherits. */
 const OWNER_MODE = 0o600;
 
@@ -159,8 +156,8 @@ export function diskWith(appending: Appending): Disk {
     },
     touchLater: (path) => utimes(path, dateNow() / 1000, dateNow() / 1000, () => {}),
     open(path, mode, like) {
-      if (mode === 'whole') return openNewFile(path, flags.whole, { mode: RDB_MODE, like });
-      return openNewFile(path, flags[mode], { mode: AOF_MODE, like, needs: OWNER_MODE });
+      if (mode === 'whole') return openNewFile(path, flags.whole, { like });
+      return openNewFile(path, flags[mode], { like, needs: OWNER_MODE });
     },
     size: (fd) => fstatSync(fd).size,
     linkCount: (fd) => fstatSync(fd).nlink,

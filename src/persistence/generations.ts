@@ -24,6 +24,7 @@ import {
 import { dirname, join } from 'node:path';
 import { orNone } from '../platform/or-none.js';
 import type { Disk } from './disk.js';
+import { withoutOthers } from './new-file.js';
 
 const GENERATIONS_MAX = 4;
 const DAY_MS = 24 * 60 * 60 * 1000;
@@ -67,7 +68,10 @@ export class Generations {
     this.removeTemporary();
     try {
       for (const name of subfolders)
-        mkdirSync(join(temporary, name), statSync(join(dir, name)).mode | OWNER_MODE);
+        mkdirSync(
+          join(temporary, name),
+          withoutOthers(statSync(join(dir, name)).mode) | OWNER_MODE,
+        );
       const hasRoom = this.hasRoomFor(files);
       for (const { needsCopy, path } of files) {
         const [named, to] = [join(dir, path), join(temporary, path)];

@@ -22,22 +22,23 @@ describe.skipIf(process.platform === 'win32')('a new file', () => {
   }
 
   /** Creates the successor of that file, and returns its owner and mode. */
-  function follow(dir: string, needs?: number) {
+  function follow(dir: string, needs?: number, isPublic?: boolean) {
     const path = join(dir, 'new');
-    closeSync(openNewFile(path, 'w', { mode: 0o666, like: join(dir, 'old'), needs }));
+    closeSync(openNewFile(path, 'w', { like: join(dir, 'old'), needs, isPublic }));
     const { uid, gid, mode } = statSync(path);
     return { uid, gid, mode: mode & 0o777 };
   }
 
-  it('inherits the mode of its predecessor, regardless of the umask', () => {
+  it('inherits the mode of its predecessor, regardless of the umask, but is closed to others', () => {
     for (const mode of [0o600, 0o640, 0o644, 0o666, 0o440]) {
-      expect(follow(folderWith(mode))).toMatchObject({ mode });
+      expect(follow(folderWith(mode))).toMatchObject({ mode: mode & 0o770 });
+      expect(follow(folderWith(mode), 0, true)).toMatchObject({ mode });
     }
     expect(follow(folderWith(0o440), 0o600)).toMatchObject({ mode: 0o640 });
   });
 
   it('obeys the umask if it has no predecessor', () => {
-    expect(follow(opened.folder())).toMatchObject({ mode: 0o666 & ~process.umask() });
+    expect(follow(opened.folder())).toMatchObject({ mode: 0o660 & ~process.umask() });
   });
 
   it.runIf(isRoot)('inherits the owner and group of its predecessor', () => {
@@ -49,7 +50,8 @@ describe.skipIf(process.platform === 'win32')('a new file', () => {
     process.setegid!(3456);
     process.seteuid!(4567);
     try {
-      expect(follow(dir)).toEqual({ uid: 4567, gid: 3456, mode: 0o644 });
+      expect(follow(dir, 0, true)).toEqual({ uid: 4567, gid: 3456, mode: 0o644 });
+      expect(follow(dir)).toEqual({ uid: 4567, gid: 3456, mode: 0o600 });
     } finally {
       process.seteuid!(0);
       process.setegid!(0);

@@ -5,6 +5,7 @@ import { Manifest, manifestName } from '../../persistence/aof/manifest.js';
 import type { ManifestStore } from '../../persistence/aof/manifest-store.js';
 import { SUMS_SUFFIX } from '../../persistence/aof/sums-file.js';
 import { nodeDisk } from '../../persistence/disk.js';
+import { withoutOthers } from '../../persistence/new-file.js';
 
 const OWNER_MODE = 0o600;
 
@@ -16,7 +17,7 @@ export class FileCopies {
     const temporary = join(dirname(to), `temp-copy-${process.pid}`);
     try {
       copyFileSync(from, temporary, constants.COPYFILE_FICLONE);
-      chmodSync(temporary, statSync(from).mode | OWNER_MODE);
+      chmodSync(temporary, withoutOthers(statSync(from).mode) | OWNER_MODE);
       const fd = nodeDisk.open(temporary, 'repair');
       try {
         nodeDisk.sync(fd);

@@ -14,8 +14,11 @@ export interface ConfigFiles extends DirectoryResolver {
   tryFind(path: string): FileFailure | undefined;
   /** Checks that the file can be opened for appending, and creates it if it is missing. */
   tryAppend(path: string): FileFailure | undefined;
-  /** Replaces a file's contents atomically and durably. */
-  replace(path: string, content: Uint8Array): FileFailure | undefined;
+  /**
+   * Replaces a file's contents atomically and durably.
+   * @param isPublic the content has no secret, so other users of the machine keep their access
+   */
+  replace(path: string, content: Uint8Array, isPublic?: boolean): FileFailure | undefined;
 }
 
 /** A failed file operation. */

@@ -26,8 +26,6 @@ import { fileError, systemErrorText } from '../../text/system-error.js';
 import { Refusal } from './directive.js';
 import { type ConfigFiles, FileFailure } from './host.js';
 
-const FILE_MODE = 0o644;
-
 /** Converts an error from node:fs to a FileFailure. */
 export function fileFailure(error: unknown): FileFailure {
   const { code = 'EIO' } = error as NodeJS.ErrnoException;
@@ -52,8 +50,8 @@ export function nodeFiles(): ConfigFiles {
       const opened = attempt(() => closeFile(openSync(path, 'a')));
       return opened instanceof FileFailure ? opened : undefined;
     },
-    replace: (path, content) => {
-      const replaced = attempt(() => replaceFile(path, content));
+    replace: (path, content, isPublic) => {
+      const replaced = attempt(() => replaceFile(path, content, isPublic));
       return replaced instanceof FileFailure ? replaced : undefined;
     },
     resolveDirectory: (base, path) => {
@@ -72,9 +70,9 @@ function usableDirectory(path: string, given: string): string {
   return real;
 }
 
-function replaceFile(path: string, content: Uint8Array): void {
+function replaceFile(path: string, content: Uint8Array, isPublic?: boolean): void {
   const temporary = `${path}.${randomBytes(4).toString('hex')}`;
-  const file = openNewFile(temporary, 'wx', { mode: FILE_MODE, like: path });
+  const file = openNewFile(temporary, 'wx', { like: path, isPublic });
   try {
     try {
       // `writeFileSync` would call a stub that the host's test has put in place of `fs.writeSync`.

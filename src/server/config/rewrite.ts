@@ -27,6 +27,7 @@ import { isForeign } from './foreign-directives.js';
 import { type ConfigFiles, type ConfigRewriter, FileFailure } from './host.js';
 import { readingsOf } from './line-readings.js';
 import { isFromFile } from './secret-files.js';
+import { holdsSecret } from './secret-lines.js';
 
 /** The keywords other than directives that can start a line. */
 const FILE_ONLY: ReadonlySet<string> = new Set([
@@ -236,10 +237,10 @@ export function rewriteConfigFile(
   const old = files.read(path);
   if (old instanceof FileFailure && old.code !== 'ENOENT') return old;
   const oldText = old instanceof FileFailure ? '' : fileText(old);
-  return (
-    damageOf(path, oldText) ??
-    files.replace(path, bytesFromText(rewriteConfigText(oldText, config, options)))
-  );
+  const damage = damageOf(path, oldText);
+  if (damage !== undefined) return damage;
+  const text = rewriteConfigText(oldText, config, options);
+  return files.replace(path, bytesFromText(text), !linesOf(text).some(holdsSecret));
 }
 
 /**

@@ -272,7 +272,7 @@ describe('the ACL file', () => {
         'user u on sanitize-payload #2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b ' +
         'resetchannels -@all (~a resetchannels -@all +get)\n',
     );
-    expect((await stat(file)).mode & 0o777).toBe(0o644);
+    expect((await stat(file)).mode & 0o777).toBe(0o660 & ~process.umask());
   });
 
   test('replaces all users on ACL LOAD, and disconnects removed ones', async () => {

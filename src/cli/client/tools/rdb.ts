@@ -11,6 +11,8 @@ import type { Socket } from 'node:net';
 import { performance } from 'node:perf_hooks';
 import { PassThrough } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { setMode } from '../../../persistence/file-system.js';
+import { FILE_MODE, withoutOthers } from '../../../persistence/new-file.js';
 import { ProgressBar } from '../../../text/progress-bar.js';
 import { systemErrorText } from '../../../text/system-error.js';
 import { UsageError } from '../../usage-error.js';
@@ -116,12 +118,14 @@ async function* untilMarker(input: PassThrough, marker: string): AsyncGenerator<
 }
 
 async function save(path: string, chunks: AsyncIterable<Buffer>): Promise<void> {
-  const file = await open(path, 'w', 0o644).catch((error) => {
+  const file = await open(path, 'w', FILE_MODE).catch((error) => {
     throw new UsageError(`Error opening '${path}': ${systemErrorText(error)}`);
   });
   try {
+    const stats = await file.stat();
+    if (stats.isFile()) setMode(file.fd, withoutOthers(stats.mode));
     for await (const chunk of chunks) await file.writeFile(chunk);
-    if ((await file.stat()).isFile()) await file.sync();
+    if (stats.isFile()) await file.sync();
   } catch (error) {
     if (error instanceof UsageError) throw error;
     throw new UsageError(`Error writing data to file: ${systemErrorText(error)}`);

@@ -62,7 +62,7 @@ async function save(
   if (stats && !stats.isFile()) return pipeline(chunks, createWriteStream(path), { signal });
   const target = stats ? await realpath(path) : path;
   const temporary = join(dirname(target), `temp-export-${randomUUID()}`);
-  const fd = openNewFile(temporary, 'wx', { mode: 0o644, like: target });
+  const fd = openNewFile(temporary, 'wx', { like: target });
   try {
     await pipeline(chunks, createWriteStream(temporary, { fd, flush: true }), { signal });
     await rename(temporary, target);
