@@ -24,7 +24,9 @@
  * Estan, Varghese: "New Directions in Traffic Measurement and Accounting", 2002 (conservative
  * update); Roy, Khan, Alonso: "Augmented Sketch: Faster and More Accurate Stream Processing", 2016.
  */
+
 import { DOUBLE_FIELD } from './double-field.js';
+import { ownBytes } from './memory/own-bytes.js';
 
 /** Names tracked per requested name, so that the last requested ranks are accurate too. */
 const KEPT_PER_ASKED = 10;
@@ -130,7 +132,7 @@ export class HeavyHitters {
   ): void {
     this.sums[place] = sum;
     this.hashes[place] = hash;
-    this.names[place] = Buffer.from(buf.subarray(off, off + len));
+    this.names[place] = ownBytes(buf, off, len);
     this.link(place);
   }
 

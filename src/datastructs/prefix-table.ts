@@ -11,7 +11,9 @@
  * At the end of the turn, each prefix with changes produces one invalidation message. As in Redis,
  * both the prefixes and the keys are in byte order.
  */
+
 import { Arena } from './memory/arena.js';
+import { ownBytes } from './memory/own-bytes.js';
 import { NOT_FOUND, Rax } from './rax/rax.js';
 
 interface Change<M> {
@@ -70,7 +72,7 @@ export class PrefixTable<C, M> {
   /** Subscribes a client to a prefix. */
   join(bytes: Uint8Array, client: C): Prefix<C, M> {
     const found = this.rax.find(bytes, 0, bytes.length);
-    const prefix = found === NOT_FOUND ? this.add(Buffer.from(bytes)) : this.prefixes[found]!;
+    const prefix = found === NOT_FOUND ? this.add(ownBytes(bytes)) : this.prefixes[found]!;
     prefix.clients.add(client);
     return prefix;
   }

@@ -10,6 +10,7 @@
  *
  * Only the methods that return a string, buffer, bigint, error or Args allocate.
  */
+import { copyBytes } from '../datastructs/memory/move-bytes.js';
 import { parseDouble } from '../text/double.js';
 import { parseInt64, parseInteger } from '../text/int64.js';
 import { encodeWords } from './encode-request.js';
@@ -87,7 +88,7 @@ export class Args {
     return this.buf.toString('utf8', off, off + this.len(i));
   }
 
-  /** A copy of argument `i`'s bytes, safe to keep. */
+  /** A copy of argument `i`'s bytes, for a short use. To keep them, use `ownBytes`. */
   bytes(i: number): Buffer {
     return Buffer.from(this.view(i));
   }
@@ -193,12 +194,20 @@ export class Args {
     return tail;
   }
 
-  /** A copy that outlives the read buffer. */
+  /** A copy that may be kept for any time: it shares no memory (see own-bytes.ts). */
   copy(): Args {
-    const parts: Uint8Array[] = [];
-    for (let i = 0; i < this.count; i++) parts.push(this.view(i));
-    const copy = Args.from(parts);
-    for (let i = 0; i < this.count; i++) copy.hashes[i] = this.hashes[this.base + i]!;
+    const { count } = this;
+    let size = 0;
+    for (let i = 0; i < count; i++) size += this.len(i);
+    const buf = Buffer.allocUnsafeSlow(size);
+    const copy = new Args(buf, new Int32Array(count), new Int32Array(count), new Int32Array(count));
+    for (let i = 0, at = 0; i < count; at += this.len(i++)) {
+      copyBytes(this.buf, this.off(i), this.len(i), buf, at);
+      copy.offs[i] = at;
+      copy.lens[i] = this.len(i);
+      copy.hashes[i] = this.hash(i);
+    }
+    copy.count = count;
     return copy;
   }
 

@@ -2,6 +2,7 @@
  * Renders one section of INFO. Most values are unchanged since the last call, and most others keep
  * their length. So the section's bytes are kept, and such values are overwritten in place.
  */
+import { ownBytes } from '../../datastructs/memory/own-bytes.js';
 import type { InfoContext, InfoLines, InfoSection } from './context.js';
 
 interface Line {
@@ -70,7 +71,7 @@ export class SectionText implements InfoLines {
       line.end = line.start + Buffer.byteLength(line.text);
       at = line.end + 2;
     }
-    return Buffer.from(whole);
+    return ownBytes(Buffer.from(whole));
   }
 }
 

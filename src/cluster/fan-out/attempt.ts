@@ -2,6 +2,7 @@
  * One attempt at a cluster-wide query, on its coordinator: the rounds, and the checks that make their replies
  * complete. It ends with a `Retry` if the shards' replies do not fit together (messages.ts has the modes).
  */
+import { ownBytes } from '../../datastructs/memory/own-bytes.js';
 import type { Work } from '../../datastructs/work.js';
 import { errorCode, ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -73,7 +74,7 @@ export function shardCommands(
     db: client.db.index,
     resp: client.resp,
   };
-  const command = Array.from({ length: args.count }, (_, i) => Buffer.from(args.view(i)));
+  const command = Array.from({ length: args.count }, (_, i) => ownBytes(args.view(i)));
   return [['CLUSTER', 'PEER', 'ORDER', (version) => encode(message, version)], command];
 }
 

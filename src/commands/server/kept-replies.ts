@@ -2,6 +2,7 @@
  * A cache of serialized replies about commands and modules. Declarations never change, and many clients
  * request them on connect.
  */
+import { ownBytes } from '../../datastructs/memory/own-bytes.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 
 type Describe<Subject> = (reply: ReplyWriter, subject: Subject) => void;
@@ -24,6 +25,6 @@ export function keptReplies<Subject extends object>(
     describe(reply, subject);
     // A reply that ran past the end of the buffer is not cached this time.
     const isWhole = reply.buf === buf && overflow.length === chunks && !reply.isAbandoned;
-    if (isWhole) kept.set(subject, Buffer.from(buf.subarray(pos, reply.pos)));
+    if (isWhole) kept.set(subject, ownBytes(buf, pos, reply.pos - pos));
   };
 }

@@ -164,7 +164,7 @@ export function withoutDollars(
     hasDollar ||= isDollar;
     request.push(isDollar ? ids[i - first]!.toString() : args.view(i));
   }
-  return hasDollar ? Args.from(request) : undefined;
+  return hasDollar ? Args.from(request).copy() : undefined;
 }
 
 function unbalanced(call: Call, isGroup: boolean): ReplyError {

@@ -5,7 +5,9 @@
  *
  * So the dictionary follows the workload. An old one stays for as long as a string needs it.
  */
+
 import { deflateRaw } from 'node:zlib';
+import { ownBytes } from '../../datastructs/memory/own-bytes.js';
 import {
   DICTIONARY_AT,
   DICTIONARY_SLOTS,
@@ -114,10 +116,10 @@ export class Codec {
 
   private sample(value: Uint8Array): void {
     const { samples } = this;
-    samples.push(Buffer.from(value.subarray(0, SAMPLE_BYTES)));
+    samples.push(ownBytes(value.subarray(0, SAMPLE_BYTES)));
     this.untilSample = SAMPLE_EVERY;
     if (samples.reduce((sum, { length }) => sum + length, 0) < DICTIONARY_BYTES) return;
-    const dictionary = Buffer.concat(samples.splice(0), DICTIONARY_BYTES);
+    const dictionary = ownBytes(Buffer.concat(samples.splice(0), DICTIONARY_BYTES));
     const deflater = new ZlibStream('deflate', dictionary);
     this.trial = { dictionary, deflater, values: 0, currentBytes: 0, ownBytes: 0 };
   }

@@ -113,7 +113,7 @@ export class ConsumerGroup implements Named {
 
   /** Adds a consumer. The name must not exist yet. */
   addConsumer(name: Uint8Array, nowMs: number): Consumer {
-    // A copy, because a short Buffer keeps 8 KiB of Node's pool alive.
+    // A copy, because a short Buffer keeps a slab of Node's pool alive.
     const consumer = new Consumer(new Uint8Array(name), new Rax(this.home.arena), nowMs);
     this.consumers.add(consumer);
     this.home.consumers++;

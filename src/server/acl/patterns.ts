@@ -9,6 +9,7 @@
  *
  * As in all Redis globs, `*` does not match the empty name.
  */
+import { ownLatin1 } from '../../datastructs/memory/own-bytes.js';
 import { globMatch, isPlainPattern } from '../../text/glob.js';
 
 /** Key permissions, as bits. */
@@ -31,7 +32,7 @@ export class Pattern {
 
   constructor(text: string) {
     this.text = text;
-    this.bytes = Buffer.from(text, 'latin1');
+    this.bytes = ownLatin1(text);
     const { length } = this.bytes;
     const hasStarAtEnd = length > 0 && this.bytes[length - 1] === STAR;
     this.length = hasStarAtEnd ? length - 1 : length;

@@ -18,6 +18,7 @@
  * messages are those of Redis 7.2's acl.c.
  */
 
+import { ownBytes } from '../../datastructs/memory/own-bytes.js';
 import { untilNul } from '../../text/c-string.js';
 import { splitArgs } from '../../text/quote.js';
 import { INT_MAX } from '../config/c-numbers.js';
@@ -116,7 +117,7 @@ function applyToUser(context: RuleContext, user: User, rule: string): RuleError 
       return removePassword(user, passwordDigest(Buffer.from(rule.slice(1), 'latin1')));
     case '#':
       if (!HASH.test(rule.slice(1))) return RuleError.BadHash;
-      user.addPassword(Buffer.from(rule.slice(1), 'hex'));
+      user.addPassword(ownBytes(Buffer.from(rule.slice(1), 'hex')));
       return undefined;
     case '!':
       if (!HASH.test(rule.slice(1))) return RuleError.BadHash;

@@ -20,7 +20,7 @@ export interface KeyWait {
   readonly onTimeout?: (reply: ReplyWriter) => void;
   /** Whether deleting a key also reruns the command (XREADGROUP). */
   readonly onDeletion?: boolean;
-  /** A request to rerun instead of the original. Its keys must be at the same indexes. */
+  /** An `Args.copy` to rerun instead of the original. Its keys must be at the same indexes. */
   readonly request?: Args;
   /** Reruns the command after this delay even if no key has changed. Each run must set it again. */
   readonly retryInMs?: number;

@@ -10,7 +10,9 @@
  *
  * The queues belong to the database index: after SWAPDB they refer to the swapped-in keys.
  */
+
 import { sameBytes } from '../../datastructs/memory/move-bytes.js';
+import { ownBytes } from '../../datastructs/memory/own-bytes.js';
 import { SteadyMap } from '../../datastructs/steady-map.js';
 import type { Database } from '../../keyspace/database.js';
 import type { KeyWaiters } from '../../keyspace/key-waiters.js';
@@ -72,8 +74,7 @@ export class KeyQueues<W extends Waiting> implements KeyWaiters<Database> {
 
   /** Appends a client to a key's queue, unless it is already there. @returns the queue */
   enter(one: W, key: Uint8Array, off: number, len: number): KeyQueue<W> {
-    const queue =
-      this.find(key, off, len) ?? this.create(Buffer.from(key.subarray(off, off + len)));
+    const queue = this.find(key, off, len) ?? this.create(ownBytes(key, off, len));
     if (queue.waiting.has(one)) return queue;
     queue.waiting.add(one);
     if (one.onDeletion) queue.onDeletion++;

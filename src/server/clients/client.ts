@@ -241,7 +241,7 @@ export class Client implements ClientApi {
     if ((this.flags & ClientFlag.CloseAsap) !== 0) return;
     const { output } = this;
     // A large message with its own buffer is queued without a copy.
-    if (end - start > SMALL_BYTES && end - start === buf.length) {
+    if (end - start > SMALL_BYTES && end - start === buf.buffer.byteLength) {
       output.queueSegment();
       output.queue.add(buf);
     } else output.addSegment(buf, start, end);

@@ -12,6 +12,7 @@
 
 import { readSync, writeSync, writevSync } from 'node:fs';
 import type { Socket } from 'node:net';
+import { ownBytes, unpooled } from '../../datastructs/memory/own-bytes.js';
 import {
   descriptorOf,
   END_OF_INPUT,
@@ -24,7 +25,7 @@ import { wouldBlock } from '../../text/system-error.js';
 import { StreamTransport } from './stream-transport.js';
 import type { Transport, TransportEvents } from './transport.js';
 
-/** The size of the write that only waits for writability: small enough for Node's buffer pool. */
+/** The size of the write that only waits for writability. */
 const PROBE_BYTES = 2048;
 /** Node refuses a single write of 2 GiB or more. */
 const WRITE_MAX_BYTES = 1 << 29;
@@ -132,7 +133,7 @@ export class HandleTransport implements Transport {
     }
     if (from === end || this.isDestroyed) return end;
     const to = Math.min(end, from + PROBE_BYTES);
-    this.writeLater(Buffer.from(buf.subarray(from, to)));
+    this.writeLater(ownBytes(buf, from, to - from));
     return to;
   }
 
@@ -147,7 +148,7 @@ export class HandleTransport implements Transport {
 
   writeOwned(chunk: Buffer): void {
     const from = this.write(chunk, 0, chunk.length);
-    if (from < chunk.length && !this.isDestroyed) this.writeLater(chunk.subarray(from));
+    if (from < chunk.length && !this.isDestroyed) this.writeLater(unpooled(chunk.subarray(from)));
   }
 
   private writeLater(bytes: Buffer): void {

@@ -78,7 +78,7 @@ export class OutputQueue {
       // Every reply of a synchronous group passes through here, and most have a few bytes.
       const minBytes = this.heldFrom === Number.POSITIVE_INFINITY ? BLOCK_MIN_BYTES : 0;
       const neededBytes = Math.max(minBytes, Math.min(2 * this.bytes, BLOCK_MAX_BYTES));
-      this.block = Buffer.allocUnsafe(Math.max(neededBytes, size));
+      this.block = Buffer.allocUnsafeSlow(Math.max(neededBytes, size));
       this.chunks.push(this.block);
     }
     copyBytes(buf, start, size, this.block, this.blockEnd);

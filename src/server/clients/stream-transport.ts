@@ -6,6 +6,7 @@
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { borrowCopy, returnBuffer, SPARE_MIN_BYTES } from '../../datastructs/memory/buffer-pool.js';
+import { ownBytes, unpooled } from '../../datastructs/memory/own-bytes.js';
 import { IS_NODE } from '../../platform/runtime.js';
 import { shareReads } from '../../platform/shared-reads.js';
 import { nextTick } from '../../platform/timers.js';
@@ -84,7 +85,7 @@ export class StreamTransport implements Transport {
     this.gather();
     if (to - start >= SPARE_MIN_BYTES && this.isSocket)
       this.writeBorrowed(borrowCopy(buf, start, to));
-    else this.stream.write(Buffer.from(buf.subarray(start, to)), this.onWritten);
+    else this.stream.write(ownBytes(buf, start, to - start), this.onWritten);
     return to;
   }
 
@@ -97,7 +98,7 @@ export class StreamTransport implements Transport {
 
   writeOwned(chunk: Buffer): void {
     const from = this.write(chunk, 0, chunk.length);
-    if (from < chunk.length) this.stream.write(chunk.subarray(from));
+    if (from < chunk.length) this.stream.write(unpooled(chunk.subarray(from)));
   }
 
   /**

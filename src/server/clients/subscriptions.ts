@@ -9,7 +9,9 @@
  * each further subscriber costs two map entries. Subscribing and unsubscribing are
  * O(1), even for the 10,000th subscriber of a channel.
  */
+
 import { sameBytes } from '../../datastructs/memory/move-bytes.js';
+import { ownBytes } from '../../datastructs/memory/own-bytes.js';
 import { type ReadonlySteadyMap, SteadyMap } from '../../datastructs/steady-map.js';
 import type { AclUser, ClientApi } from '../api/client.js';
 import type { TopicApi, TopicKind } from '../api/pubsub.js';
@@ -75,7 +77,7 @@ export class TopicTable {
     const key = name.toString('latin1');
     let topic = this.topics.get(key);
     if (topic === undefined) {
-      topic = new Topic(this.kind, Buffer.from(name), key);
+      topic = new Topic(this.kind, ownBytes(name), key);
       this.topics.set(key, topic);
       this.bytes += TOPIC_BYTES + name.length;
     }

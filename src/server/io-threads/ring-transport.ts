@@ -9,6 +9,7 @@
  * Input may already be in the ring when reading is paused. It is buffered here, and the thread
  * resumes reading only after all of it has been consumed.
  */
+import { ownBytes } from '../../datastructs/memory/own-bytes.js';
 import { setImmediate } from '../../platform/timers.js';
 import type { Transport, TransportEvents } from '../clients/transport.js';
 import type { ThreadCounters } from '../stats.js';
@@ -120,7 +121,7 @@ export class RingTransport implements Transport {
   received(buf: Buffer, length: number): void {
     if (this.isDestroyed) return;
     if (this.isReading && this.unread === undefined) this.events?.onData(buf, length);
-    else this.keep(Buffer.from(buf.subarray(0, length)));
+    else this.keep(ownBytes(buf, 0, length));
   }
 
   peerEnded(): void {

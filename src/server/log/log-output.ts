@@ -11,6 +11,7 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { performance } from 'node:perf_hooks';
+import { unpooled } from '../../datastructs/memory/own-bytes.js';
 import { sleepSync } from '../../platform/sleep.js';
 import { clearTimeout, setTimeout } from '../../platform/timers.js';
 import { systemErrorText, wouldBlock } from '../../text/system-error.js';
@@ -79,7 +80,7 @@ export class LogOutput {
       this.lostLines++;
       return;
     }
-    this.waiting.push(bytes);
+    this.waiting.push(unpooled(bytes));
     this.waitingBytes += bytes.length;
     this.timer ??= setTimeout(() => this.retry(), RETRY_MS).unref();
   }

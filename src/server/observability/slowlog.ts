@@ -10,7 +10,9 @@
  *
  * COMMANDLOG uses the same class for large requests and replies (traffic.ts).
  */
+
 import Denque from 'denque';
+import { ownBytes, ownLatin1 } from '../../datastructs/memory/own-bytes.js';
 import type { Args } from '../../resp/args.js';
 import type { ClientApi } from '../api/client.js';
 import type { Command } from '../api/command-table.js';
@@ -82,13 +84,13 @@ function shortened(command: Command, args: Args, limits: EntryLimits): Uint8Arra
   const kept: Uint8Array[] = [];
   for (let i = 0; i < shown; i++)
     kept.push(redacted.includes(i) ? REDACTED : shortenedArg(args, i, maxBytes));
-  if (isLong) kept.push(Buffer.from(`... (${args.count - shown} more arguments)`));
+  if (isLong) kept.push(ownLatin1(`... (${args.count - shown} more arguments)`));
   return kept;
 }
 
 function shortenedArg(args: Args, i: number, maxBytes: number): Uint8Array {
   const missing = args.len(i) - maxBytes;
-  if (missing <= 0) return args.bytes(i);
+  if (missing <= 0) return ownBytes(args.buf, args.off(i), args.len(i));
   const note = Buffer.from(`... (${missing} more bytes)`);
-  return Buffer.concat([args.view(i).subarray(0, maxBytes), note]);
+  return ownBytes(Buffer.concat([args.view(i).subarray(0, maxBytes), note]));
 }

@@ -10,6 +10,7 @@
  * The keyspace is observed only while at least one key is watched.
  */
 
+import { ownBytes } from '../../datastructs/memory/own-bytes.js';
 import { SteadyMap } from '../../datastructs/steady-map.js';
 import type { Database } from '../../keyspace/database.js';
 import type { KeyspaceObserver } from '../../keyspace/events.js';
@@ -40,17 +41,16 @@ export class Watches implements KeyspaceObserver {
   ) {}
 
   add(client: ClientApi, db: Database, key: Uint8Array, wasExpired: boolean): void {
-    const bytes = Buffer.from(key);
-    const name = nameOf(db, bytes);
+    const name = nameOf(db, key);
     let mine = this.byClient.get(client);
     if (mine === undefined) {
       mine = new SteadyMap();
       this.byClient.set(client, mine);
     }
     if (mine.has(name)) return;
-    const watch: Watch = { client, database: db.index, key: bytes, name, wasExpired };
+    const watch: Watch = { client, database: db.index, key: ownBytes(key), name, wasExpired };
     mine.set(name, watch);
-    this.keyBytes.set(client, (this.keyBytes.get(client) ?? 0) + bytes.length + name.length);
+    this.keyBytes.set(client, (this.keyBytes.get(client) ?? 0) + key.length + name.length);
     const others = this.byKey.get(name);
     if (others === undefined) this.byKey.set(name, new Set([watch]));
     else others.add(watch);

@@ -3,6 +3,7 @@
  * view that is open on one key at a time.
  */
 
+import { ownLatin1 } from '../../../datastructs/memory/own-bytes.js';
 import type { Database } from '../../../keyspace/database.js';
 import { HashFields } from '../../../keyspace/hash/hash-fields.js';
 import { Kind, KindSet } from '../../../keyspace/kinds.js';
@@ -53,7 +54,7 @@ function remembered<T>(make: (path: string) => T): (path: string) => T {
 
 export class HashSource implements Source {
   private readonly fields = new HashFields();
-  private readonly bytesOf = remembered((path) => Buffer.from(path, 'latin1'));
+  private readonly bytesOf = remembered(ownLatin1);
   private now = 0;
 
   open(db: Database, e: number, now: number): boolean {
