@@ -1,7 +1,7 @@
 /** The version numbers that respd reports. */
 
-/** The Redis version that respd emulates: INFO's redis_version and HELLO's version. */
-export const REDIS_VERSION = '7.2.6';
+/** The Redis version that respd reports by default: INFO's redis_version and HELLO's version. */
+export const REDIS_VERSION = '8.8.0';
 
 /** respd's own version. It repeats package.json, so that no file has to be read at run time. */
 export const RESPD_VERSION = '0.10.0';

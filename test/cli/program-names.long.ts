@@ -90,7 +90,7 @@ test.each(['redis', 'valkey'])('%s-check-aof and -check-rdb check files', (prefi
   const [, checkRdb] = linked(folder, `${prefix}-check-rdb`);
   const wrong = spawnSync(node, [checkRdb, log], { encoding: 'utf8' });
   expect(execFileSync(node, [checkRdb, '-v'], { encoding: 'utf8' })).toBe(
-    'redis-check-rdb 7.2.6\n',
+    'redis-check-rdb 8.8.0\n',
   );
   expect(wrong.status).toBe(1);
   expect(wrong.stdout).toContain('Wrong signature');

@@ -14,7 +14,7 @@ export interface Suite {
 export const SUITES: Record<string, Suite> = {
   '7.2': {
     commit: 'ae6a2aa95cd094b032e7a69b8b59f64dd1ed085f',
-    flags: '',
+    flags: '--redis-version 7.2.6',
     peerVariable: 'REDIS_7_2_SERVER',
   },
   '8.8': {

@@ -2,7 +2,7 @@
  * INFO: renders the requested sections.
  *
  *     # Server
- *     redis_version:7.2.6
+ *     redis_version:8.8.0
  *     …
  *                                  (an empty line between sections)
  *     # Clients

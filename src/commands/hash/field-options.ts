@@ -5,7 +5,7 @@
  * Options may stand before or after the field list. There are two dialects, which differ also in
  * their errors and in the order of their checks:
  *
- * - Redis 8's applies from `redis-version` 8 on, and always to sets. It allows no repeated expiry
+ * - Redis 8's applies if `redis-version` is set to 8.x, and always to sets. It allows no repeated expiry
  *   option, and no combination of NX, XX, GT and LT.
  * - The lenient one is the union of Redis 8.8's and Valkey 9.1's, because both propagate these
  *   commands with the client's options. An option may be repeated, and the last time counts.

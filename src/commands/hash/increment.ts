@@ -3,7 +3,7 @@
  *
  * HINCRBYFLOAT computes with long doubles, like INCRBYFLOAT (see string/increment-float.ts). It is
  * propagated as an HSET of the result, plus an HPEXPIREAT if the field has a TTL, which HSET
- * clears. With `redis-version` 8 or later, such a field is propagated as HSETEX KEEPTTL.
+ * clears. If `redis-version` is set to 8.x, such a field is propagated as HSETEX KEEPTTL.
  */
 import { EventClass } from '../../keyspace/event-classes.js';
 import { NOT_A_FLOAT } from '../../resp/errors.js';

@@ -3,7 +3,7 @@
  * fields exist. Valkey's NX and XX are conditions on the key.
  *
  * It is propagated as HSET, plus HPEXPIREAT for the fields that end up with a TTL, which Redis 7.4
- * can apply too. With `redis-version` 8 or later, it is propagated as HSETEX with an absolute time.
+ * can apply too. If `redis-version` is set to 8.x, it is propagated as HSETEX with an absolute time.
  * With a time in the past, the fields are set and deleted again, which is propagated as HDEL.
  */
 

@@ -6,12 +6,10 @@
  * other version or none, the reply is just the version line, as in Redis 7.2.
  */
 
-import { REDIS_VERSION } from '../../platform/version.js';
 import type { Args } from '../../resp/args.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 
-const VERSION_LINE = `Redis ver. ${REDIS_VERSION}\n`;
 const MAX_COLUMNS = 1000;
 const MAX_FIGURES = 200;
 
@@ -50,7 +48,7 @@ export const lolwut: CommandSpec = {
     let art = '';
     if (version === 5) art = figures(args, first, server.random);
     else if (version === 6) art = automaton(args, first, server.random);
-    reply.verbatim(art + VERSION_LINE);
+    reply.verbatim(`${art}Redis ver. ${server.config.redisVersion}\n`);
   },
 };
 

@@ -162,7 +162,7 @@ export const memory: CommandSpec = {
 /** A field of MEMORY STATS: an integer unless it is marked as a double. */
 type Field = readonly [name: string, value: number, isDouble?: 'double'];
 
-/** Shown with `redis-version 8.x`. Those that are always 0 are kinds of memory that respd does not have. */
+/** Shown from version 8.0 on. Those that are always 0 are kinds of memory that respd does not have. */
 const FIELDS_OF_REDIS_8 = new Set([
   'replica.fullsync.buffer',
   'clients.normal.shared',

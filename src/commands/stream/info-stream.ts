@@ -45,7 +45,7 @@ export function replyStreamFull(call: Call, stream: Stream, count: number): void
 
 /**
  * Starts the reply map. Redis 7 clients count its fields and reject unknown ones, so the Redis 8
- * fields appear only if their feature is in use or `redis-version` has them.
+ * fields appear only if their feature is in use or `redis-version` asks for them.
  * @param more number of fields that the caller adds
  */
 function replyCommon({ keyspace, now, reply, server }: Call, stream: Stream, more: number): void {

@@ -30,7 +30,7 @@ import type { Args } from '../../resp/args.js';
 import { WRONG_TYPE } from '../../resp/errors.js';
 import { raise } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
-import { type Behaviors, DEFAULT_BEHAVIORS } from '../config/behaviors.js';
+import { BASE_BEHAVIORS, type Behaviors } from '../config/behaviors.js';
 import type { KeyWait } from './blocking.js';
 import type { ClientApi } from './client.js';
 import { ClientFlag } from './client.js';
@@ -81,7 +81,7 @@ export class Call {
 
   /** The behaviors of `redis-version`. They do not apply to a command that is replayed. */
   get follows(): Behaviors {
-    return this.isReplayed ? DEFAULT_BEHAVIORS : this.server.config.follows;
+    return this.isReplayed ? BASE_BEHAVIORS : this.server.config.follows;
   }
 
   /** Whether scripts may have Upstash's flags: through its REST API, or when emulating it. */

@@ -12,7 +12,7 @@
  */
 
 import { untilNul } from '../../text/c-string.js';
-import { type Behaviors, DEFAULT_BEHAVIORS } from '../config/behaviors.js';
+import { BASE_BEHAVIORS, type Behaviors } from '../config/behaviors.js';
 import type { ClientApi } from './client.js';
 import { ClientFlag } from './client.js';
 
@@ -89,7 +89,7 @@ export function exactClientInfo(
 export function clientInfo(
   client: ClientApi,
   nowMs: number,
-  follows = DEFAULT_BEHAVIORS,
+  follows = BASE_BEHAVIORS,
   running?: RunningCommand,
 ): string {
   return (

@@ -1,26 +1,48 @@
 /**
  * The behaviors that depend on `redis-version`: where a later Redis is stricter than Redis 7.2, or
  * answers differently. Code asks for one by name, through `config.follows` or `call.follows`.
- * The table in docs/compatibility.md is generated from this one.
+ * The tables in docs/compatibility.md are generated from these.
  */
 import { isAtLeast, REDIS_VERSION } from '../../platform/version.js';
 import { isAmong, type Release, type Since, type Versions } from './server-versions.js';
 
+/** The first version that has a behavior, and its description in the manual. */
 type Row = [since: string, about: string, valkeySince?: string];
 
-/** The first version that has each behavior, and its description in the manual. */
-export const BEHAVIORS = {
-  clientWatchField: ['7.4', 'CLIENT INFO and ACL LOG have `watch`.', '8.0'],
+/** The behaviors that come with the reported version, even if that is the default. */
+export const REPORTED_BEHAVIORS = {
   luaOsClock: ['7.4', 'Scripts have `os.clock`.', '8.0'],
   subexpiryField: ['7.4', 'INFO has `subexpiry` for a database even if it is 0.'],
-  clientThreadField: ['8.0', 'CLIENT INFO and ACL LOG have `io-thread`.'],
   luaJsonArrays: ['8.0', 'Scripts have `cjson.decode_array_with_array_mt`.'],
-  luaAclArity: ['8.0', '`redis.acl_check_cmd` rejects a wrong number of arguments.'],
   moreStatistics: [
     '8.0',
     'INFO, CLUSTER INFO and MEMORY STATS have the fields of Redis 8, such as ' +
       '`expired_keys_active`.',
   ],
+  shortCoordinates: ['8.0', 'Coordinates have the shortest exact form instead of 17 decimals.'],
+  hiddenMigratingKeys: [
+    '8.0',
+    'A node [does not list or count](cluster.md#effect-on-clients) the keys that it is ' +
+      'importing or has handed over.',
+  ],
+  cleanHistoryReads: ['8.0', "XREADGROUP of a consumer's history does not count as a change."],
+  lastIdInXreadError: ['8.0', "XREAD's error for a missing ID mentions `+`."],
+  appendOnlyWhileLoading: ['8.0', '`CONFIG SET appendonly` works while a dataset is being loaded.'],
+  hotKeysSection: ['8.6', 'INFO has the section `hotkeys`.'],
+  slowCommandStatistics: ['8.8', "INFO's `commandstats` counts each command's slow log entries."],
+  openServerWarning: ['8.8', 'The server log warns at startup if no password is required.'],
+  blessedKeysField: ['8.12', 'INFO has `blessed_keys` even if it is 0.'],
+} satisfies Record<string, Row>;
+
+/**
+ * The behaviors that need `redis-version` to be set, because they can break a working program. They
+ * reject a request, omit a notification, add a field that some clients reject, or propagate what
+ * Redis 7.2 cannot apply.
+ */
+export const EXPLICIT_BEHAVIORS = {
+  clientWatchField: ['7.4', 'CLIENT INFO and ACL LOG have `watch`.', '8.0'],
+  clientThreadField: ['8.0', 'CLIENT INFO and ACL LOG have `io-thread`.'],
+  luaAclArity: ['8.0', '`redis.acl_check_cmd` rejects a wrong number of arguments.'],
   strictFieldExpiry: [
     '8.0',
     'Hash field TTLs after the year 4199, repeated expiry options and `XX GT` are rejected, ' +
@@ -47,16 +69,7 @@ export const BEHAVIORS = {
     '`cluster-announce-human-nodename` cannot contain spaces, commas, `=` or quotes. A ' +
       'Sentinel rejects control characters in names and script paths.',
   ],
-  shortCoordinates: ['8.0', 'Coordinates have the shortest exact form instead of 17 decimals.'],
   subscribeNeedsMemory: ['8.0', 'SUBSCRIBE fails above `maxmemory`.'],
-  hiddenMigratingKeys: [
-    '8.0',
-    'A node [does not list or count](cluster.md#effect-on-clients) the keys that it is ' +
-      'importing or has handed over.',
-  ],
-  cleanHistoryReads: ['8.0', "XREADGROUP of a consumer's history does not count as a change."],
-  lastIdInXreadError: ['8.0', "XREAD's error for a missing ID mentions `+`."],
-  appendOnlyWhileLoading: ['8.0', '`CONFIG SET appendonly` works while a dataset is being loaded.'],
   clientTrafficFields: [
     '8.2',
     'CLIENT INFO and ACL LOG have `tot-net-in`, `tot-net-out` and `tot-cmds`.',
@@ -66,16 +79,12 @@ export const BEHAVIORS = {
     '8.6',
     'XINFO STREAM has the IDMP fields for every stream, not only for those that use IDMP.',
   ],
-  hotKeysSection: ['8.6', 'INFO has the section `hotkeys`.'],
   clientPipelineFields: [
     '8.8',
     'CLIENT INFO and ACL LOG have `omem-shared`, `omem-unshared`, `read-events` and the ' +
       '`avg-pipeline-len` fields.',
   ],
   nackedCount: ['8.8', 'XINFO STREAM FULL has `nacked-count` for every group.'],
-  slowCommandStatistics: ['8.8', "INFO's `commandstats` counts each command's slow log entries."],
-  openServerWarning: ['8.8', 'The server log warns at startup if no password is required.'],
-  blessedKeysField: ['8.12', 'INFO has `blessed_keys` even if it is 0.'],
   checkedCountMin: [
     '8.12',
     'CMS.INCRBY [accepts negative increments](sketches.md#count-min-counters), and an overflow ' +
@@ -105,13 +114,20 @@ const EMULATED_SINCE: Readonly<Record<string, Since>> = {
   immediateExpiry: 'redis 8.8, valkey 8.0',
 };
 
-export type Behavior = keyof typeof BEHAVIORS | keyof typeof EMULATED_BEHAVIORS;
+export type Behavior =
+  | keyof typeof REPORTED_BEHAVIORS
+  | keyof typeof EXPLICIT_BEHAVIORS
+  | keyof typeof EMULATED_BEHAVIORS;
 export type Behaviors = Readonly<Record<Behavior, boolean>>;
 
-/** @param version `redis-version`, which `emulated` overrides */
+/** @param version `redis-version`, or '' if it is not set. `emulated` overrides it. */
 export function behaviorsOf(version: string, emulated: Release | null = null): Behaviors {
-  const later = Object.entries<Row>(BEHAVIORS).map(([name, [redis, , valkey]]) => {
-    if (emulated === null) return [name, isAtLeast(version, redis)];
+  const rows = Object.entries<Row>({ ...REPORTED_BEHAVIORS, ...EXPLICIT_BEHAVIORS });
+  const later = rows.map(([name, [redis, , valkey]]) => {
+    if (emulated === null) {
+      const isWithheld = version === '' && name in EXPLICIT_BEHAVIORS;
+      return [name, !isWithheld && isAtLeast(version || REDIS_VERSION, redis)];
+    }
     const since: Since = valkey ? `redis ${redis}, valkey ${valkey}` : `redis ${redis}`;
     return [name, isAmong(emulated, EMULATED_SINCE[name] ?? since)];
   });
@@ -122,4 +138,5 @@ export function behaviorsOf(version: string, emulated: Release | null = null): B
   return Object.fromEntries([...later, ...own]) as Behaviors;
 }
 
-export const DEFAULT_BEHAVIORS: Behaviors = behaviorsOf(REDIS_VERSION);
+/** None of the behaviors. A command from a master or an AOF runs this way. */
+export const BASE_BEHAVIORS: Behaviors = behaviorsOf('7.2');

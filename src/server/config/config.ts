@@ -15,7 +15,7 @@ import { isAtLeast, REDIS_VERSION } from '../../platform/version.js';
 import { LOADING } from '../../resp/errors.js';
 import { untilNul } from '../../text/c-string.js';
 import { globMatchText } from '../../text/glob.js';
-import { type Behaviors, behaviorsOf, DEFAULT_BEHAVIORS } from './behaviors.js';
+import { type Behaviors, behaviorsOf } from './behaviors.js';
 import { fromLatin1, toLatin1 } from './config-text.js';
 import { type AnyDirective, type ParseContext, Refusal } from './directive.js';
 import {
@@ -81,7 +81,7 @@ export class Config {
   /** The reported version of Redis, from `emulate` or `redis-version`. */
   redisVersion = REDIS_VERSION;
   /** The behaviors that these directives select. */
-  follows: Behaviors = DEFAULT_BEHAVIORS;
+  follows: Behaviors = behaviorsOf('');
   /** Performs CONFIG REWRITE. Undefined if the server has no config file. */
   rewriter: ConfigRewriter | undefined = undefined;
   /** Set if the server has not loaded the files in `dir`, and so must not replace them. */
@@ -488,8 +488,7 @@ export class Config {
       source,
       isFirstMention: !this.mentioned.has(name),
       directories: this.host.directories,
-      lookup: (other) =>
-        other === 'redis-version' ? this.redisVersion : this.values[other as DirectiveName],
+      lookup: (other) => this.values[other as DirectiveName],
     };
   }
 
@@ -498,7 +497,7 @@ export class Config {
     (this.values as Record<string, unknown>)[name] = directiveOf(name).kind.toValue(stored);
     if (name !== 'redis-version' && name !== 'emulate') return;
     const { emulate, 'redis-version': version } = this.values;
-    this.redisVersion = emulate?.redisVersion ?? version;
+    this.redisVersion = emulate?.redisVersion ?? (version || REDIS_VERSION);
     this.follows = behaviorsOf(version, emulate);
   }
 

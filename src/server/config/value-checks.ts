@@ -4,6 +4,7 @@
  */
 import { isIPv4, isIPv6 } from 'node:net';
 import { behaviorsOf } from './behaviors.js';
+import type { Release } from './server-versions.js';
 
 const HOST_NAME_LIMIT_BYTES = 256;
 const HOST_NAME = /^[A-Za-z0-9.-]*$/;
@@ -57,7 +58,8 @@ export function checkIpv6(ip: string): string | undefined {
 }
 
 export function checkNodeName(name: string, lookup: (name: string) => unknown): string | undefined {
-  const isStrict = behaviorsOf(String(lookup('redis-version'))).strictNames;
+  const emulated = lookup('emulate') as Release | null;
+  const isStrict = behaviorsOf(String(lookup('redis-version')), emulated).strictNames;
   if (!BAD_IN_NODE_NAME.test(name) && !(isStrict && BAD_IN_NODE_NAME_OF_REDIS_8.test(name)))
     return undefined;
   return 'Announced human node name contained invalid character';

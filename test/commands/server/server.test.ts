@@ -15,8 +15,8 @@ describe('TIME', () => {
 
 describe('LOLWUT', () => {
   it('ends with the version, whatever it draws', async () => {
-    expect(await rig.text('LOLWUT')).toBe('Redis ver. 7.2.6\n');
-    expect(await rig.text('LOLWUT', 'VERSION', '1')).toBe('Redis ver. 7.2.6\n');
+    expect(await rig.text('LOLWUT')).toBe('Redis ver. 8.8.0\n');
+    expect(await rig.text('LOLWUT', 'VERSION', '1')).toBe('Redis ver. 8.8.0\n');
     expect(await rig.text('LOLWUT', 'VERSION', '5')).toMatch(/Redis ver\. 7\.2\.6\n$/);
   });
 

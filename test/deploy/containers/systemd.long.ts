@@ -119,7 +119,7 @@ describe.skipIf(lacksForDebian(...REQUIREMENTS))('under systemd', () => {
       expect(machine.run('systemctl is-active respd redis-server')).toBe(
         step === 'replace' ? 'active\ninactive' : 'inactive\nactive',
       );
-      expect(info(machine, 'redis_version')).toBe(version);
+      expect(info(machine, 'redis_version')).toBe(step === 'replace' ? '8.8.0' : version);
     }
   });
 

@@ -117,6 +117,7 @@ describe('CONFIG SET', () => {
   it('answers -LOADING for some directives while a data set is loaded', () => {
     let isLoading = true;
     const config = makeConfig();
+    config.load('redis-version', ['7.2.6']);
     config.isLoading = () => isLoading;
     const loading = 'LOADING Redis is loading the dataset in memory';
     expect(setNow(config, 'appendonly', 'yes').error).toBe(loading);

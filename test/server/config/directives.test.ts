@@ -159,9 +159,9 @@ function readersIn(folder: string): string {
 describe('the directives', () => {
   it('are those that CONFIG GET * of Redis 7.2.6 shows, with the same defaults', () => {
     const expected = { ...SHOWN, ...OTHER_DEFAULTS, dir: HOME };
-    const shown = makeConfig()
-      .get(['*'])
-      .filter(([name]) => !(name in OUR_OWN));
+    const config = makeConfig();
+    config.load('redis-version', ['7.2.6']);
+    const shown = config.get(['*']).filter(([name]) => !(name in OUR_OWN));
     expect(Object.fromEntries(shown)).toEqual(expected);
   });
 
@@ -246,7 +246,8 @@ describe('the directives', () => {
       const words = directive.kind.takesMany && before !== '' ? before.split(' ') : [before];
       expect(config.load(name, words)).toBeUndefined();
       expect(config.textOf(name as keyof typeof DIRECTIVES)).toBe(before);
-      const alwaysWritten = ['dir', 'save', 'latency-tracking-info-percentiles'];
+      // A `redis-version` that is set has an effect, whatever its value.
+      const alwaysWritten = ['dir', 'save', 'latency-tracking-info-percentiles', 'redis-version'];
       const needed = config.rewriteLines(name as keyof typeof DIRECTIVES).some((l) => l.isNeeded);
       expect(needed).toBe(alwaysWritten.includes(name));
     },

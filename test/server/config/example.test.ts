@@ -38,12 +38,8 @@ const HEAD = `# Example configuration for respd. Every directive is set to its d
 # a running server, unless it is marked "Startup only". CONFIG REWRITE saves the current values to
 # the config file.
 #
-# docs/hidden-directives.md lists the directives that CONFIG GET * omits. Some clients need one of
-# them, which raises the version that the server reports from 7.2.6:
-#
-# redis-version 8.8.0
-#
-# Another makes a server for tests refuse what your production server lacks (docs/emulate.md):
+# docs/hidden-directives.md lists the directives that CONFIG GET * omits. One of them makes a
+# server for tests refuse what your production server lacks (docs/emulate.md):
 #
 # emulate redis 7.2
 

@@ -1,20 +1,77 @@
 /** What `redis-version` changes besides the reported number. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { CreateServerOptions } from '../../../src/index.js';
+import { rewriteConfigText } from '../../../src/server/config/rewrite.js';
 import { Opened } from '../../support/opened.js';
 import { ask, run, showReply } from '../../support/resp-client.js';
+import { makeConfig } from './memory-files.js';
 
 const opened = new Opened();
 
-async function start(version: string, options: CreateServerOptions = {}) {
+async function start(version: string | undefined, options: CreateServerOptions = {}) {
   const client = await opened.start({ 'redis-version': version, ...options });
   const lua = async (script: string) => showReply(await client.send('EVAL', script, 0));
   return { client, lua };
 }
 
+test('the default version is 8.8.0, wherever it is reported', async () => {
+  const client = await opened.start();
+  for (const request of ['INFO server', 'HELLO', 'LOLWUT', 'CONFIG GET redis-version'])
+    expect(await ask(client, request), request).toContain('8.8.0');
+  expect(showReply(await client.send('EVAL', 'return redis.REDIS_VERSION', 0))).toBe('"8.8.0"');
+});
+
+const FIELD_TTL = 'HSET h f v; HEXPIRE h 100 FIELDS 1 f';
+
+test.each<[string, CreateServerOptions?]>([
+  ['SUBSCRIBE a', { maxmemory: 1 }],
+  ['SCAN -1'],
+  [`${FIELD_TTL}; HEXPIRE h 200 XX GT FIELDS 1 f`],
+  ['HSET h f v; HEXPIREAT h 1800000000000 FIELDS 1 f'],
+  ['CONFIG SET cluster-announce-human-nodename a=b'],
+  [`EVAL return(redis.acl_check_cmd('get')) 0`],
+  ['XADD s 1-1 f v; XINFO STREAM s'],
+  ['XGROUP CREATE s g $ MKSTREAM; XINFO STREAM s FULL'],
+  ['DEBUG SET-ACTIVE-EXPIRE 0; SET k v PXAT 1; DBSIZE', { 'enable-debug-command': 'yes' }],
+])('by default, `%s` is answered as by 7.2 and not as by 8.8', async (requests, options) => {
+  const [byDefault, old, explicit] = await Promise.all(
+    [undefined, '7.2.6', '8.8.0'].map(async (version) => {
+      const client = await opened.start({ 'redis-version': version, ...options });
+      return run(client, ...requests.split('; '));
+    }),
+  );
+  expect(byDefault).toEqual(old);
+  expect(byDefault).not.toEqual(explicit);
+});
+
+test('by default, the files have the version and the commands of Redis 7.2', async () => {
+  const dir = opened.folder();
+  const client = await opened.start({ dir, appendonly: true, appendfsync: 'always' });
+  await run(client, 'HSETEX h EX 100 FIELDS 1 f 1', 'HINCRBYFLOAT h f 1', 'SAVE');
+  expect(readFileSync(join(dir, 'dump.rdb'), 'latin1')).toContain('redis-ver\x057.2.6');
+  const log = readFileSync(join(dir, 'appendonlydir/appendonly.aof.1.incr.aof'), 'latin1');
+  expect(log).toContain('HSET\r');
+  expect(log).not.toContain('HSETEX');
+});
+
+test.each([
+  [[], false],
+  [['8.8.0'], true],
+])('CONFIG REWRITE keeps redis-version %j as it was given', (given, isWritten) => {
+  const config = makeConfig();
+  for (const version of given) config.load('redis-version', [version]);
+  for (const forceAll of [false, true])
+    expect(rewriteConfigText('', config, { forceAll }).includes('redis-version "8.8.0"')).toBe(
+      isWritten,
+    );
+});
+
 const fieldsIn = (reply: string) => [...reply.matchAll(/([a-z-]+)=/g)].map(([, name]) => name);
 
 test.each([
+  [undefined, 30, 'lib-ver'],
   ['7.2.6', 30, 'lib-ver'],
   ['7.4.0', 31, 'lib-ver'],
   ['8.0.0', 32, 'io-thread'],

@@ -7,6 +7,19 @@ import { shutdownWords } from '../types/list.js';
 import { integer, oneOf, optionalText, text, yesNo } from '../types/scalar.js';
 import { checkLocale, checkProcTitle, checkVersion, checkZone } from '../value-checks.js';
 
+/** It is '' unless it is set, because setting even the default version has an effect. */
+const redisVersion = optionalText(
+  {
+    about:
+      'The Redis version that INFO, HELLO and scripts report. Some clients choose their ' +
+      'commands by it. If you set it, even to the default, respd also follows that version ' +
+      'where it is stricter than Redis 7.2.',
+    immutable: true,
+    hidden: true,
+  },
+  { check: checkVersion },
+);
+
 export const generalDirectives = {
   daemonize: yesNo('no', {
     about: 'Detaches from the terminal and runs in the background.',
@@ -22,17 +35,10 @@ export const generalDirectives = {
     about: 'A file that holds the process ID while the server runs.',
     immutable: true,
   }),
-  'redis-version': text(
-    REDIS_VERSION,
-    {
-      about:
-        'The Redis version that INFO, HELLO and scripts report. Some clients choose their ' +
-        'commands by it. With 8.x, respd also follows Redis 8 where that is stricter or answers differently.',
-      immutable: true,
-      hidden: true,
-    },
-    { check: checkVersion },
-  ),
+  'redis-version': {
+    ...redisVersion,
+    kind: { ...redisVersion.kind, format: (version: string) => version || REDIS_VERSION },
+  },
   emulate: emulatedServer({
     about:
       'The server that your application uses in production, such as `redis 7.2` or `valkey 9.1 ' +

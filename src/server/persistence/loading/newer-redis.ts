@@ -25,7 +25,7 @@ export class NewerRedisNotice {
     this.isLogged = true;
     this.log.notice(
       `The data comes from Redis ${version}, but respd reports version ${redisVersion}. Some clients then ` +
-        `silently skip newer commands, such as HEXPIRE. Start respd with 'redis-version ${version}' to avoid that.`,
+        `silently skip newer commands. Start respd with 'redis-version ${version}' to avoid that.`,
     );
   }
 }

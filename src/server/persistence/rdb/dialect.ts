@@ -16,7 +16,7 @@ const FIELD = 'respd-json-dialect';
  */
 const PROVEN_FIELD = 'respd-json-dialect-proven';
 /** The `redis-ver` in respd's files, whatever `redis-version` is. */
-const OWN_VERSION = '7.2.6';
+export const OWN_VERSION = '7.2.6';
 /** More than the header and AUX fields of respd's files. */
 const HEAD_BYTES = 1024;
 

@@ -21,11 +21,11 @@ import type { SaveSettings } from '../../../persistence/rdb/save-file.js';
 import type { BacklenSettings } from '../../../persistence/rdb/walk-stream.js';
 import { RdbFormat } from '../../../persistence/snapshot/rdb-format.js';
 import { StreamedRdb } from '../../../persistence/snapshot/streamed-rdb.js';
-import { REDIS_VERSION } from '../../../platform/version.js';
 import type { Clock } from '../../api/clock.js';
 import type { Config } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
 import type { StreamPosition } from '../../api/replication/replication.js';
+import { OWN_VERSION } from './dialect.js';
 
 export interface RdbSettingsParts {
   readonly clock: Clock;
@@ -102,7 +102,7 @@ function settingsOf(
       : values['rdb-save-incremental-fsync'],
     delayUs: values['rdb-key-save-delay'],
     auxFields: [
-      ['redis-ver', REDIS_VERSION],
+      ['redis-ver', OWN_VERSION],
       ['redis-bits', '64'],
       ['ctime', String(Math.floor(clock.now() / 1000))],
       ['used-mem', String(usedBytes())],
