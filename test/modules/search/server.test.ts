@@ -184,16 +184,21 @@ test('a long query does not block other clients, and stops at its timeout', asyn
   for (let i = 1; i <= 3000; i += 7) server.call('HSET', `d:${i}`, 'g', 'changed');
   expect(await answer).toMatch(/^\[:3000\]$/);
   expect(await ask('FT.SEARCH idx * NOCONTENT SORTBY n LIMIT 1 2')).toBe('[:3000 "d:2" "d:3"]');
-  // RESP2 has no warnings, so it gets a partial result only if that is configured.
-  expect(await ask(`${slow} TIMEOUT 1`)).toBe('-Timeout limit was reached');
+  // A partial result must be configured, in both protocols.
+  for (const protocol of [3, 2]) {
+    await run(`HELLO ${protocol}`);
+    expect(await ask(`${slow} TIMEOUT 1`)).toBe('-Timeout limit was reached');
+  }
   await run('FT.CONFIG SET ON_TIMEOUT return');
   expect(await ask(`${slow} TIMEOUT 1`)).toMatch(/^\[:\d+\]$/);
-  await run('FT.CONFIG SET ON_TIMEOUT auto', 'HELLO 3');
+  await run('FT.CONFIG SET ON_TIMEOUT auto');
+  expect(await ask(`${slow} TIMEOUT 1`)).toBe('-Timeout limit was reached');
+  await run('HELLO 3');
   expect(await ask(`${slow} TIMEOUT 1`)).toContain('"warning": ["Timeout limit was reached"]');
   await run('FT.CONFIG SET ON_TIMEOUT fail');
   expect(await ask(`${slow} TIMEOUT 1`)).toBe('-Timeout limit was reached');
   expect(await ask('INFO modules')).toMatch(
-    /query_errors_timeout:2\D.*query_warnings_timeout:2\D/s,
+    /query_errors_timeout:4\D.*query_warnings_timeout:2\D/s,
   );
   expect(logged.join()).toContain('A query on index "idx" timed out after 1 ms');
 });

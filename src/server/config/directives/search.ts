@@ -25,7 +25,7 @@ export const searchDirectives = {
     about: 'The time limit of a query, in milliseconds. 0 means no limit.',
     note: 'The default in Redis is 500. In respd, a long query does not block other clients.',
   }),
-  'search-on-timeout': oneOf(['auto', 'return', 'fail'], 'auto', {
+  'search-on-timeout': oneOf(['auto', 'return', 'fail'], 'fail', {
     about:
       'The result of a query that times out: return gives partial results, which only RESP3 ' +
       'marks with a warning, and fail gives an error. auto gives partial results with the ' +
