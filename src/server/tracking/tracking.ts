@@ -204,8 +204,9 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
     this.listen();
   }
 
-  /** As in Redis, SWAPDB sends no invalidations; the application must handle it. */
-  swapped(): void {}
+  swapped(): void {
+    this.flushed();
+  }
 
   keyEvent(): void {}
 

@@ -93,12 +93,19 @@ describe('CLIENT TRACKING ON', () => {
     expect(one.taken()).toBe(push('b'));
   });
 
-  it('sends a null invalidation on FLUSHDB and FLUSHALL, but nothing on SWAPDB', async () => {
+  it('sends a null invalidation on FLUSHDB, FLUSHALL and a SWAPDB of two databases', async () => {
     await rig.ask(one, 'CLIENT TRACKING ON', 'GET k');
-    expect(await toldOf('SWAPDB 0 1')).toBe('');
+    expect(await toldOf('SWAPDB 0 0')).toBe('');
+    expect(await toldOf('SWAPDB 0 1')).toBe(push());
+    await rig.ask(one, 'GET k');
     expect(await toldOf('SELECT 3', 'FLUSHDB')).toBe(push());
     expect(rig.info('stats', 'tracking_total_keys')).toBe('0');
     expect(await rig.ask(one, 'FLUSHALL', 'PING')).toBe(`${OK} ${push()} +PONG`);
+  });
+
+  it('tells a BCAST client of a SWAPDB, although no key is tracked', async () => {
+    await rig.ask(one, 'CLIENT TRACKING ON BCAST');
+    expect(await toldOf('SWAPDB 0 1')).toBe(push());
   });
 
   it('sends invalidations regardless of CLIENT REPLY', async () => {
