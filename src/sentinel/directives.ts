@@ -58,6 +58,11 @@ export function readDirectives(state: SentinelState, lines: readonly Words[]): v
     try {
       // Very old files list Sentinels without an ID. Hello messages rediscover them.
       if (name === 'known-sentinel' && args.length === 3) continue;
+      // Redis 8.12 saves `no`, which is what respd does. To ignore `yes` would trust more peers.
+      if (name === 'tls-verify-hostnames') {
+        if (/^no$/i.test(args.join(' '))) continue;
+        refuse('respd verifies only the CA of a certificate, so the value must be no.');
+      }
       if (ARITY.get(name) !== args.length) refuse('Unrecognized sentinel configuration statement.');
       if (args.length === 1) readGlobal(state.view, name, args[0]!);
       else if (name === 'monitor') readMonitor(state, args);

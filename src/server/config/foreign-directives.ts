@@ -6,14 +6,19 @@
 const FOREIGN: Readonly<Record<string, string>> = {
   // Redis 6
   'gopher-enabled': 'no',
-  // Redis 8.10 and 8.12
+  // Redis 8.10 and later
+  'config-rewrite-source-aware': 'no',
   'hash-rdb-load-max-template-entries': '0',
   'hash-rdb-load-min-template-entries': '0',
   'hash-rdb-load-template-disassembly-threshold': '0',
+  'io-threads-client-types': 'all',
   'json-legacy-rdb-depth-limit': 'no',
+  'json-rdb-dictionary-max-memory-percent': '20',
+  'maxmemory-eval-scripts': '0',
   'preload-file': '',
   'repl-compression-max-latency': '100',
   'tls-expected-peer-name': '',
+  'tls-groups-mode': 'permissive',
   // Valkey 8
   'cluster-blacklist-ttl': '60',
   'debug-context': '',
@@ -35,8 +40,13 @@ const FOREIGN: Readonly<Record<string, string>> = {
   mptcp: 'no',
   'repl-mptcp': 'no',
   'slot-migration-max-failover-repl-bytes': '0',
-  // Valkey 9.2
+  // Valkey 9.2 and later
+  'aof-integrity-check': 'no',
+  'aof-offload-write-timeout': '2000 15000',
+  'aof-replication-offset': 'no',
+  'bio-aof-offload-enabled': 'no',
   'cluster-replica-priority': '0',
+  'enable-script-debug': 'yes',
   'forkless-infrastructure-enabled': 'no',
   'forkless-policy': 'require-fork',
   'hotkeys-sampling-percentage': '1',
@@ -54,6 +64,7 @@ const FOREIGN: Readonly<Record<string, string>> = {
 export const INDISPENSABLE: ReadonlySet<string> = new Set([
   'preload-file',
   'tls-expected-peer-name',
+  'tls-groups-mode',
 ]);
 
 /** Valkey's additional values for respd's directives, each with the value that replaces it. */

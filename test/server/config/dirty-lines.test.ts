@@ -221,8 +221,27 @@ describe('The directives of Redis 8.12 and Valkey 9.2', () => {
       repl-compression no
       rdb-version-check strict
       forkless-policy require-fork
+      io-threads-client-types all
+      config-rewrite-source-aware no
+      maxmemory-eval-scripts 0
+      tls-groups-mode permissive
+      aof-integrity-check no
+      aof-offload-write-timeout 2000 15000
+      aof-replication-offset no
+      bio-aof-offload-enabled no
       hotkeys-top-k 0`);
     expect(warnings).toEqual([]);
+  });
+
+  it.each([
+    'io-threads-client-types "normal replication-compressed"',
+    'io-threads-client-types normal replica',
+    'json-rdb-dictionary-max-memory-percent 99',
+    'enable-script-debug no',
+    'tls-alt-cert-file /a.crt',
+    'rdma-bind 10.0.0.1 10.0.0.2',
+  ])('load %s with a warning', (line) => {
+    expect(load(line).warnings).toEqual([expect.stringContaining('has no effect in respd')]);
   });
 
   it('warn of a value that respd replaces', () => {
@@ -231,7 +250,10 @@ describe('The directives of Redis 8.12 and Valkey 9.2', () => {
     expect(warnings).toEqual(["WARNING: respd reads Valkey's 'rdbcompression zstd' as 'yes'."]);
   });
 
-  it.each(['preload-file rdb:/a.rdb', 'tls-expected-peer-name a'])('do not ignore %s', (line) => {
-    expect(() => load(line)).toThrow('does not support');
-  });
+  it.each(['preload-file rdb:/a.rdb', 'tls-expected-peer-name a', 'tls-groups-mode strict'])(
+    'do not ignore %s',
+    (line) => {
+      expect(() => load(line)).toThrow('does not support');
+    },
+  );
 });
