@@ -60,6 +60,11 @@ test.each([
   expect(rig.group.currentMaster.address.host).toBe(master);
 });
 
+test('tls-verify-hostnames loads only with the value that respd follows', () => {
+  expect(new Rig('tls-verify-hostnames no', `monitor m ${A} 1 1`).group.name).toBe('m');
+  expect(() => new Rig('tls-verify-hostnames yes')).toThrow('only the CA');
+});
+
 test('a misconfigured replica is fixed after failover-timeout, and a failover is retried after twice that', () => {
   const rig = watching(`known-sentinel m 127.0.0.9 1 ${OTHER_ID}`);
   rig.servers.set(B, replicaInfo(C));
