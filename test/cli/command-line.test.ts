@@ -81,7 +81,7 @@ function ask(target: number | string, command: string): Promise<string> {
 test('--version and --help print their text and exit with 0', () => {
   const version = run('--version');
   expect(version.status).toBe(0);
-  expect(version.out).toMatch(/^Redis server v=7\.2\.6 .*\nrespd \d+\.\d+\.\d+ on Node\.js v/);
+  expect(version.out).toMatch(/^Redis server v=8\.8\.0 .*\nrespd \d+\.\d+\.\d+ on Node\.js v/);
   const help = run('--help');
   expect(help.status).toBe(0);
   expect(help.out).toContain('Usage: respd [FILE]');

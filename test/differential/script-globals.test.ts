@@ -32,7 +32,7 @@ describe.skipIf(lacks(redisRequirement(['7.0'])))('the globals of a script', () 
     opened.keep({ close: () => redis.stop() });
     const isOld = !isSince(redisVersion()!, '7.2');
     const [ours, theirs] = await Promise.all(
-      [await opened.server(), redis].map(async (server) => {
+      [await opened.server({ 'redis-version': '7.2.6' }), redis].map(async (server) => {
         const reply = await (await opened.client(server)).send('EVAL', NAMES, 0);
         return reply.kind === 'array' ? reply.items.map(showReply).map(textOf) : [];
       }),

@@ -25,19 +25,17 @@ export const REPORTED_BEHAVIORS = {
     'A node [does not list or count](cluster.md#effect-on-clients) the keys that it is ' +
       'importing or has handed over.',
   ],
-  cleanHistoryReads: ['8.0', "XREADGROUP of a consumer's history does not count as a change."],
   lastIdInXreadError: ['8.0', "XREAD's error for a missing ID mentions `+`."],
   appendOnlyWhileLoading: ['8.0', '`CONFIG SET appendonly` works while a dataset is being loaded.'],
   hotKeysSection: ['8.6', 'INFO has the section `hotkeys`.'],
   slowCommandStatistics: ['8.8', "INFO's `commandstats` counts each command's slow log entries."],
-  openServerWarning: ['8.8', 'The server log warns at startup if no password is required.'],
   blessedKeysField: ['8.12', 'INFO has `blessed_keys` even if it is 0.'],
 } satisfies Record<string, Row>;
 
 /**
  * The behaviors that need `redis-version` to be set, because they can break a working program. They
- * reject a request, omit a notification, add a field that some clients reject, or propagate what
- * Redis 7.2 cannot apply.
+ * reject a request, omit a notification, add a field that some clients reject, change what is
+ * propagated, or warn of a default.
  */
 export const EXPLICIT_BEHAVIORS = {
   clientWatchField: ['7.4', 'CLIENT INFO and ACL LOG have `watch`.', '8.0'],
@@ -70,6 +68,11 @@ export const EXPLICIT_BEHAVIORS = {
       'Sentinel rejects control characters in names and script paths.',
   ],
   subscribeNeedsMemory: ['8.0', 'SUBSCRIBE fails above `maxmemory`.'],
+  cleanHistoryReads: [
+    '8.0',
+    "XREADGROUP of a consumer's history does not count as a change, so its delivery counts are " +
+      'not propagated.',
+  ],
   clientTrafficFields: [
     '8.2',
     'CLIENT INFO and ACL LOG have `tot-net-in`, `tot-net-out` and `tot-cmds`.',
@@ -85,6 +88,7 @@ export const EXPLICIT_BEHAVIORS = {
       '`avg-pipeline-len` fields.',
   ],
   nackedCount: ['8.8', 'XINFO STREAM FULL has `nacked-count` for every group.'],
+  openServerWarning: ['8.8', 'The server log warns at startup if no password is required.'],
   checkedCountMin: [
     '8.12',
     'CMS.INCRBY [accepts negative increments](sketches.md#count-min-counters), and an overflow ' +

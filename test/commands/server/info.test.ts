@@ -3,7 +3,11 @@ import { infoField } from '../../support/info.js';
 import { serverRig } from '../../support/server-rig.js';
 import { INFO_FIELDS } from './info-fields.js';
 
-const rig = serverRig({ clock: 'manual', 'latency-tracking-info-percentiles': [50, 99.9] });
+const rig = serverRig({
+  clock: 'manual',
+  'redis-version': '7.2.6',
+  'latency-tracking-info-percentiles': [50, 99.9],
+});
 
 const info = (...sections: string[]): Promise<string> => rig.text('INFO', ...sections);
 const headings = (text: string): string[] => text.match(/^# \w+/gm)?.map((h) => h.slice(2)) ?? [];

@@ -33,7 +33,7 @@ test.each([
   ["EVAL return(redis.acl_check_cmd('get')) 0", ':1', 'Wrong number of args'],
 ])('%s', async (request, asRedis7, asRedis8) => {
   for (const [options, expected] of [
-    [{}, asRedis7],
+    [{ 'redis-version': '7.2.6' }, asRedis7],
     [REDIS_8, asRedis8],
   ] as const) {
     const { client } = await start(options);

@@ -17,7 +17,7 @@ describe('LOLWUT', () => {
   it('ends with the version, whatever it draws', async () => {
     expect(await rig.text('LOLWUT')).toBe('Redis ver. 8.8.0\n');
     expect(await rig.text('LOLWUT', 'VERSION', '1')).toBe('Redis ver. 8.8.0\n');
-    expect(await rig.text('LOLWUT', 'VERSION', '5')).toMatch(/Redis ver\. 7\.2\.6\n$/);
+    expect(await rig.text('LOLWUT', 'VERSION', '5')).toMatch(/Redis ver\. 8\.8\.0\n$/);
   });
 
   it('draws in the size that is asked for, within limits', async () => {
@@ -47,7 +47,7 @@ describe('MEMORY', () => {
     const stats = await rig.client.send('MEMORY', 'STATS');
     await ask('HELLO 2');
     if (stats.kind !== 'map') throw new Error(stats.kind);
-    expect(stats.entries).toHaveLength(28);
+    expect(stats.entries).toHaveLength(36);
     const entries = new Map(stats.entries.map(([name, value]) => [showReply(name), value]));
     expect(showReply(entries.get('"keys.count"')!)).toBe(':2');
     expect(showReply(entries.get('"db.0"')!)).toMatch(

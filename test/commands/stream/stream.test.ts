@@ -123,7 +123,7 @@ describe('XREAD', () => {
     rig.run('XDEL s 3-0');
     expect(rig.run('XREAD STREAMS s 2')).toBe('*-1\r\n');
     expect(rig.run('XREAD STREAMS s t 0')).toBe(
-      "-ERR Unbalanced 'xread' list of streams: for each stream key an ID or '$' must be specified.\r\n",
+      "-ERR Unbalanced 'xread' list of streams: for each stream key an ID, '+', or '$' must be specified.\r\n",
     );
   });
 });
