@@ -14,7 +14,7 @@ import type { Election } from './election.js';
 import type { Handshakes } from './handshakes.js';
 import type { ManualFailover } from './manual-failover.js';
 import type { Messages } from './messages.js';
-import { mirrorSetslot } from './open-slots.js';
+import { mirrorSetslot, mustStayMaster } from './open-slots.js';
 import type { Roles } from './roles.js';
 import { type ClusterView, MAX_PLAIN_EPOCH } from './view.js';
 
@@ -262,7 +262,8 @@ export class Admin {
     if (node === myself && slots.importing.has(slot)) this.claim([slot], view.leadingEpoch);
     else if (slots.ownerOf(slot) !== node) view.give(toRanges([slot]), node);
     if (!hasKeys && slots.migrating.delete(slot)) this.openSlotsChanged();
-    if (wasMine && myself.slotCount === 0 && settings.allowsMigration) roles.followSuccessor(node);
+    if (wasMine && myself.slotCount === 0 && settings.allowsMigration && !mustStayMaster(view))
+      roles.followSuccessor(node);
   }
 
   mirrorSetslot(slot: number, action: SetslotAction, id: string): void {

@@ -8,8 +8,8 @@
  *                            B rebinds 0-99 to A as well                       `applyRelayed`
  *
  * A master that loses its last slot becomes a replica of the winner, as do its replicas
- * (`isNewShardMaster` has the exceptions). If it loses only some slots, it deletes their keys.
- * ties.ts handles equal epochs.
+ * (`isNewShardMaster` has the exceptions). If it loses only some slots, it deletes their keys,
+ * except those that a key-by-key migration has left behind (`keepLeftBehind`). ties.ts handles equal epochs.
  *
  * `apply` is Redis's `clusterUpdateSlotsConfigWith`; the other two are the UPDATE handling in
  * `clusterProcessPacket`. Differences from Redis 7.2:
@@ -26,7 +26,7 @@ import { invariant } from '../../platform/invariant.js';
 import type { Header } from '../bus/packet.js';
 import type { BusLink, ClusterNode } from './cluster-node.js';
 import type { Messages } from './messages.js';
-import { reviewOpenSlots } from './open-slots.js';
+import { keepLeftBehind, mustStayMaster, reviewOpenSlots } from './open-slots.js';
 import type { Roles } from './roles.js';
 import { flipRange, hasSlot, isSameMap, slotRanges, toSlots } from './slot-map.js';
 import type { Holding } from './slot-table.js';
@@ -100,11 +100,16 @@ export class Claims {
     // Resharding notifies every node of every slot. Uninvolved nodes need not wait for a save each
     // time.
     view.changed(won.some(({ owner }) => owner === view.myself));
-    const successor = this.isNewShardMaster(claimant, won) && this.preferOwnShard(claimant);
+    const isMigrated = keepLeftBehind(view, claimant, won);
+    const successor =
+      !(isMigrated && mustStayMaster(view)) &&
+      this.isNewShardMaster(claimant, won) &&
+      this.preferOwnShard(claimant);
     if (successor && successor !== view.shardMaster) this.roles.followSuccessor(successor);
     else {
       const lost = won.filter(({ owner }) => owner === view.shardMaster && owner !== claimant);
-      if (lost.length > 0) view.outputs.dropSlots(toSlots(lost));
+      const dropped = toSlots(lost).filter((slot) => !view.serves(slot));
+      if (dropped.length > 0) view.outputs.dropSlots(dropped);
     }
     reviewOpenSlots(view, claimant);
   }

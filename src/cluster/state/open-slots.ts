@@ -7,7 +7,8 @@
 import type { SetslotAction } from '../../server/api/cluster/cluster.js';
 import type { OpenSlots } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
-import type { SlotTable } from './slot-table.js';
+import { toSlots } from './slot-map.js';
+import type { Holding, SlotTable } from './slot-table.js';
 import type { ClusterView } from './view.js';
 
 /** Groups a master's open slots for the ping extension. */
@@ -75,6 +76,44 @@ export function forgetSetslots(view: ClusterView): void {
   if (view.shardMaster.isRespd || !view.slots.hasOpen) return;
   view.slots.close();
   view.changed();
+}
+
+/**
+ * Called when `claimant` has won slots. A tool can end a migration before all keys have moved, as
+ * redis-cli does with those outside database 0. The source then marks the slot as IMPORTING, which
+ * keeps the keys, and shows `--cluster fix` where they are.
+ * @returns whether this node has lost only slots that it was migrating to the claimant's shard
+ */
+export function keepLeftBehind(
+  view: ClusterView,
+  claimant: ClusterNode,
+  won: readonly Holding[],
+): boolean {
+  const { facts, myself, slots } = view;
+  // The keys of a master that has been replaced are outdated: its successor has done the migration.
+  const isSuccessor = (node: ClusterNode) =>
+    node !== myself && node.isVoter && node.isInShardOf(myself);
+  if (slots.migrating.size === 0 || view.all.some(isSuccessor)) return false;
+  const lost = toSlots(won.filter(({ owner }) => owner === myself));
+  const migrated = lost.filter((slot) => {
+    const target = slots.migrating.get(slot);
+    return target === claimant || target?.isInShardOf(claimant);
+  });
+  for (const slot of migrated) {
+    if (facts.keysIn(slot) === 0) continue;
+    slots.importing.set(slot, claimant);
+    view.log(
+      'warning',
+      `Slot ${slot} has migrated without ${facts.keysIn(slot)} of its keys. They stay on this ` +
+        "node, where clients can't reach them, until 'respd cli --cluster fix' moves them.",
+    );
+  }
+  return migrated.length === lost.length;
+}
+
+/** Whether a master has keys in slots that it imports. As a replica, it would lose them. */
+export function mustStayMaster({ facts, myself, slots }: ClusterView): boolean {
+  return myself.isMaster && slots.importing.keys().some((slot) => facts.keysIn(slot) > 0);
 }
 
 /**
