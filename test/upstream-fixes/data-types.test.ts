@@ -134,7 +134,7 @@ writes to fields with a TTL are replayed alike (Redis 14224, Valkey 3060, 2974, 
   DEBUG LOADAOF ;; HGET h old => null-bulk
 
 field TTLs follow their key (Redis 13539, 13470, Valkey 3003, 3950)
-  HSETEX h PX 5 FIELDS 1 f v ;; HSET h g v ;; HDEL h f ;; INFO keyspace => …avg_ttl=0\r\n"
+  HSETEX h PX 5 FIELDS 1 f v ;; HSET h g v ;; HDEL h f ;; INFO keyspace => …avg_ttl=0,subexpiry=0\r\n"
   RENAME h i ;; HPEXPIRE i 5 FIELDS 1 g ;; HSETEX k PX 5 FIELDS 1 f v ;; SET k v
   DEBUG SET-ACTIVE-EXPIRE 1 ;; AFTER 1000 ;; KEYS * => ["k"]
 

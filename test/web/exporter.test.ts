@@ -7,8 +7,9 @@ import { describeWithProgram, findProgram } from '../support/programs.js';
 
 const opened = new Opened();
 const EXPORTER = 'prometheus-redis-exporter';
-/** About the exporter itself, and not about the server. */
-const ITS_OWN = /^redis_(exporter|target_scrape|last_key_groups)_|^(go|process|promhttp)_/;
+/** About the exporter itself. `db_keys_cached` is how an old exporter misreads INFO's `subexpiry`. */
+const ITS_OWN =
+  /^redis_(exporter|target_scrape|last_key_groups)_|^redis_db_keys_cached|^(go|process|promhttp)_/;
 /** Metrics that stay the same between two scrapes. Scraping itself may change the others. */
 const STEADY =
   /^redis_(db_keys|db_keys_expiring|config_|cluster_enabled|connected_slaves|evicted_keys|expired_keys|instance_info|keyspace_|memory_max|pubsub_|rdb_changes|rejected_|slowlog_length|up$)|cmd="(get|set|lpush|zadd)"/;

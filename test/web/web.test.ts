@@ -163,7 +163,7 @@ describe("the web UI's API", () => {
     const visitor = new Visitor(server.httpPort);
     await redis.set('key', 'value');
     const { json: overview } = await visitor.ask('overview');
-    expect(overview.info.server.redis_version).toMatch(/^7\./);
+    expect(overview.info.server.redis_version).toBe('8.8.0');
     const { json: clients } = await visitor.ask('clients');
     expect(clients.map((client: Json) => client['lib-name'])).toContain('respd-web');
     const { json: slow } = await visitor.ask('slowlog');

@@ -111,7 +111,7 @@ describe('While the dataset is loading', () => {
       `${LOADING} ${LOADING} ${LOADING} $1 x`,
     );
     expect(await rig.ask(client, 'SELECT 3', 'CLIENT SETNAME me')).toBe('+OK +OK');
-    expect(await rig.ask(client, 'CONFIG SET appendonly yes')).toBe(LOADING);
+    expect(await rig.ask(client, 'CONFIG SET repl-diskless-load swapdb')).toBe(LOADING);
     expect(await rig.ask(client, 'CONFIG SET loglevel debug')).toBe('+OK');
     await finish(load);
     expect(await rig.ask(client, 'SELECT 0', 'DBSIZE', 'PING')).toBe('+OK :100 +PONG');

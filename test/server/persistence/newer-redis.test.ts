@@ -8,7 +8,7 @@ import { ask } from '../../support/resp-client.js';
 import { until } from '../../support/wait.js';
 
 const opened = new Opened();
-const OF_REDIS_8 = { 'redis-ver': '8.2.1' };
+const OF_REDIS_8 = { 'redis-ver': '8.12.1' };
 
 async function start(options: object) {
   const lines: string[] = [];
@@ -21,10 +21,10 @@ async function start(options: object) {
 }
 
 test.each([
-  [OF_REDIS_8, {}, ['8.2.1']],
-  [{ 'redis-ver': '7.4.0' }, {}, ['7.4.0']],
-  [OF_REDIS_8, { 'redis-version': '7.4.0' }, ['8.2.1']],
-  [OF_REDIS_8, { 'redis-version': '8.2.0' }, []],
+  [OF_REDIS_8, {}, ['8.12.1']],
+  [{ 'redis-ver': '8.8.3' }, {}, []],
+  [OF_REDIS_8, { 'redis-version': '7.4.0' }, ['8.12.1']],
+  [OF_REDIS_8, { 'redis-version': '8.12.0' }, []],
   [OF_REDIS_8, { emulate: 'redis 7.2' }, []],
   [{ 'redis-ver': '7.2.11' }, {}, []],
   [{ 'redis-ver': '8.x' }, {}, []],
@@ -41,7 +41,7 @@ test('the base file of an AOF gives the notice once', async () => {
   const dir = aofFolder(opened, { ...OF_REDIS_8, 'aof-base': '1' });
   const { advised, server } = await start({ dir, appendonly: true, 'enable-debug-command': 'yes' });
   expect(await ask(await opened.client(server), 'DEBUG LOADAOF')).toBe('+OK');
-  expect(advised()).toEqual(['8.2.1']);
+  expect(advised()).toEqual(['8.12.1']);
 });
 
 test.each(['disabled', 'swapdb'])('a full sync gives it (repl-diskless-load %s)', async (mode) => {
@@ -53,5 +53,5 @@ test.each(['disabled', 'swapdb'])('a full sync gives it (repl-diskless-load %s)'
   };
   const { advised, lines } = await start(options);
   await until(() => lines.some((line) => line.includes('Finished with success')));
-  expect(advised()).toEqual(['8.2.1']);
+  expect(advised()).toEqual(['8.12.1']);
 });
