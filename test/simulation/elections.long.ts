@@ -14,7 +14,7 @@ import { sentinelGroup } from './group/under-sentinel.js';
 import { runSeeds } from './run-seeds.js';
 import { runScenario, type Scenario } from './scenario.js';
 import { sentinels } from './sentinel/scenario.js';
-import { sentinelServers } from './sentinel/servers/scenario.js';
+import { sentinelForced, sentinelServers } from './sentinel/servers/scenario.js';
 
 function describeScenario<Victim>(scenario: Scenario<Victim>, seeds: number): void {
   describe(scenario.name, () => {
@@ -38,6 +38,7 @@ describeScenario(clusterReplicas, 40);
 describeScenario(definitions, 100);
 describeScenario(sentinels, 500);
 describeScenario(sentinelServers, 40);
+describeScenario(sentinelForced, 40);
 describeScenario(sentinelGroup, 40);
 
 it('The state machines of a cluster are deterministic for another seed', async () => {

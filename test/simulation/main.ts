@@ -25,7 +25,7 @@ import { persistence } from './persistence/scenario.js';
 import { replication } from './replication/scenario.js';
 import { type Bug, type Outcome, runScenario, type Scenario } from './scenario.js';
 import { sentinels } from './sentinel/scenario.js';
-import { sentinelServers } from './sentinel/servers/scenario.js';
+import { sentinelForced, sentinelServers } from './sentinel/servers/scenario.js';
 import { shorten } from './shorten.js';
 import { Trace } from './trace.js';
 
@@ -101,6 +101,7 @@ await runIfWanted(clusterReplicas);
 await runIfWanted(definitions);
 await runIfWanted(sentinels);
 await runIfWanted(sentinelServers);
+await runIfWanted(sentinelForced);
 await runIfWanted(sentinelGroup);
 if (wanted.includes('cluster-cost')) {
   for (const nodes of (process.env['NODES'] ?? '50,100,200').split(',').map(Number))

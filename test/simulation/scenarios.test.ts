@@ -16,7 +16,7 @@ import { replication } from './replication/scenario.js';
 import { runSeeds } from './run-seeds.js';
 import type { Scenario } from './scenario.js';
 import { sentinels } from './sentinel/scenario.js';
-import { sentinelServers } from './sentinel/servers/scenario.js';
+import { sentinelForced, sentinelServers } from './sentinel/servers/scenario.js';
 
 function holds<Victim>(scenario: Scenario<Victim>, seeds: number): void {
   it(`${scenario.name} violates no invariant in seeds 1 to ${seeds}`, async () => {
@@ -37,4 +37,5 @@ holds(clusterReplicas, 1);
 holds(definitions, 6);
 holds(sentinels, 50);
 holds(sentinelServers, 2);
+holds(sentinelForced, 2);
 holds(sentinelGroup, 1);

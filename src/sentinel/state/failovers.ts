@@ -8,6 +8,8 @@
  * A failover can be aborted until the promotion. From then on, the new address is announced with
  * the election's epoch as its config epoch. A coordinated failover sends FAILOVER to the master
  * instead of SLAVEOF NO ONE to the replica, so writes are paused until the replica has caught up.
+ * A forced failover tries such a handover too. If that is refused or late, it returns to
+ * send_slaveof_noone, and promotes the replica without the master.
  */
 
 import { invariant } from '../../platform/invariant.js';
@@ -35,12 +37,16 @@ export interface FailoverParts {
  */
 const MIN_PAUSE_MS = 1500;
 
+/** The shutdown hooks of Helm charts send SENTINEL FAILOVER, and have about 20 s for all of it. */
+const MAX_FORCED_PAUSE_MS = 5000;
+
 /**
- * How long a coordinated failover may pause writes. The pause also blocks other Sentinels' hello
+ * How long a handover may pause writes. The pause also blocks other Sentinels' hello
  * PUBLISH and the PINGs behind it, so it should end before the master looks SDOWN.
  */
-function pauseLimitMs({ options }: Group): number {
-  return Math.max(Math.ceil(options['down-after-milliseconds'] / 2), MIN_PAUSE_MS);
+function pauseLimitMs({ failover, options }: Group): number {
+  const limitMs = Math.max(Math.ceil(options['down-after-milliseconds'] / 2), MIN_PAUSE_MS);
+  return failover!.cause === 'forced' ? Math.min(limitMs, MAX_FORCED_PAUSE_MS) : limitMs;
 }
 
 /** Whether it has answered INFO on its present link. Until then, it may be a new, empty process. */
@@ -85,6 +91,8 @@ export class Failovers {
       retryMs: 0,
       promoted: undefined,
       runId: '',
+      isHandover: false,
+      isMasterAsked: false,
       isAccepted: false,
     };
     invariant(group.failover === undefined, 'a master has one failover at a time');
@@ -145,7 +153,7 @@ export class Failovers {
   }
 
   private select(group: Group, failover: Failover): void {
-    const { view } = this.parts;
+    const { links, view } = this.parts;
     const isAwaited = ({ isWorking, reportMs }: DataServer) =>
       isWorking && reportMs < failover.stateMs;
     if (
@@ -162,7 +170,14 @@ export class Failovers {
       this.abort(group, 'no-good-slave');
       return;
     }
-    failover.runId = failover.promoted.runId;
+    const { master } = group;
+    const { report, runId } = failover.promoted;
+    const isLinked = master.isWorking && report.role === 'slave' && report.isLinkUp;
+    failover.runId = runId;
+    failover.isHandover = failover.cause === 'forced' ? isLinked : failover.cause === 'coordinated';
+    // Under CLIENT PAUSE WRITE, FAILOVER would wait behind a hello until the pause ends.
+    if (failover.isHandover && master.instanceLink.commands?.pending)
+      links.reconnect(master.instanceLink);
     view.event('warning', '+selected-slave', failover.promoted);
     this.enter(failover, 'send_slaveof_noone', failover.promoted);
   }
@@ -195,29 +210,25 @@ export class Failovers {
 
   private promote(group: Group, failover: Failover): void {
     const { infos, links, view } = this.parts;
-    const { master, options } = group;
+    const { cause, isHandover } = failover;
     const promoted = failover.promoted!;
-    const isCoordinated = failover.cause === 'coordinated';
     const isSent = failover.state === 'wait_promotion';
-    const hasRestarted = failover.cause !== 'forced' && promoted.runId !== failover.runId;
-    if (hasRestarted && !isCoordinated) {
+    const hasRestarted = promoted.runId !== failover.runId;
+    if (hasRestarted && cause === 'odown') {
       // It was selected for data that it may no longer have.
       failover.promoted = undefined;
       this.beginSelection(group, failover);
-    } else if (isSent && !hasRestarted && this.isPromoted(group, failover)) {
+    } else if (hasRestarted) {
+      this.cancelHandover(group, failover);
+      this.abort(group, 'slave-timeout');
+    } else if (isSent && this.isPromoted(group, failover)) {
       this.publish(group, failover);
     } else if (
-      hasRestarted ||
-      view.nowMs - failover.stateMs >
-        (isCoordinated ? 2 * pauseLimitMs(group) : options['failover-timeout'])
-    ) {
-      if (isCoordinated) links.send(master, ['FAILOVER', 'ABORT']);
-      this.abort(group, 'slave-timeout');
-    } else if (
+      !this.endsLateStep(group, failover) &&
       isIdentified(promoted) &&
-      (!isSent || (!isCoordinated && this.isSlaveOfLost(promoted)))
+      (isHandover ? !isSent && isIdentified(group.master) : !isSent || this.isSlaveOfLost(promoted))
     ) {
-      if (isCoordinated) this.handOver(group, failover);
+      if (isHandover) this.handOver(group, failover);
       else links.sendSlaveOf(promoted, undefined);
       promoted.reconfMs = view.nowMs;
       if (!isSent) this.enter(failover, 'wait_promotion', promoted);
@@ -225,12 +236,41 @@ export class Failovers {
     }
   }
 
+  /** Applies the time limits of a handover and of a promotion. @returns whether one has ended it */
+  private endsLateStep(group: Group, failover: Failover): boolean {
+    const { cause, isHandover, stateMs } = failover;
+    const waitedMs = this.parts.view.nowMs - stateMs;
+    if (isHandover && cause === 'forced') {
+      if (waitedMs <= pauseLimitMs(group)) return false;
+      this.force(group, failover, 'has not handed over in time');
+      return true;
+    }
+    const isLate =
+      waitedMs > (isHandover ? 2 * pauseLimitMs(group) : group.options['failover-timeout']);
+    // A master that has been passed over stays paused only while the promotion is likely to follow.
+    if (isLate || (!isHandover && waitedMs > MIN_PAUSE_MS)) this.cancelHandover(group, failover);
+    if (isLate) this.abort(group, 'slave-timeout');
+    return isLate;
+  }
+
+  /** Goes on without the master. If its writes are paused, they stay so, and none of them is lost. */
+  private force({ name }: Group, failover: Failover, why: string): void {
+    this.parts.view.outside.log('warning', `The master of ${name} ${why}. Forcing the failover.`);
+    failover.isHandover = false;
+    this.enter(failover, 'send_slaveof_noone', failover.promoted!);
+  }
+
+  private cancelHandover({ master }: Group, failover: Failover): void {
+    if (failover.isMasterAsked) this.parts.links.send(master, ['FAILOVER', 'ABORT']);
+    failover.isMasterAsked = false;
+  }
+
   /** The master role alone proves no handover: a former master has it, and so may a restarted replica. */
   private isPromoted({ master }: Group, failover: Failover): boolean {
-    const { cause, isAccepted, stateMs } = failover;
+    const { isAccepted, isHandover, stateMs } = failover;
     const promoted = failover.promoted!;
     if (promoted.report.role !== 'master' || promoted.reportMs < stateMs) return false;
-    if (cause !== 'coordinated' || isAccepted) return true;
+    if (!isHandover || isAccepted) return true;
     // The reply to FAILOVER may have been lost with its connection.
     return master.roleMs >= stateMs && this.parts.view.follows(master, promoted);
   }
@@ -247,10 +287,14 @@ export class Failovers {
     const { address, listedAs } = failover.promoted!;
     const timeout = String(pauseLimitMs(group));
     const words = ['FAILOVER', 'TO', listedAs, String(address.port), 'TIMEOUT', timeout];
+    failover.isMasterAsked = true;
     this.parts.links.send(group.master, words, (answer) => {
+      if (answer instanceof Error) failover.isMasterAsked = false;
       if (group.failover !== failover || failover.state !== 'wait_promotion') return;
-      if (answer instanceof Error) this.abort(group, 'master-refused');
-      else failover.isAccepted = true;
+      if (!failover.isHandover) return;
+      if (!(answer instanceof Error)) failover.isAccepted = true;
+      else if (failover.cause === 'forced') this.force(group, failover, 'refuses to hand over');
+      else this.abort(group, 'master-refused');
       this.advance(group);
     });
   }
@@ -265,11 +309,14 @@ export class Failovers {
     );
     invariant(failover.epoch > group.configEpoch, "a failover raises the master's config epoch");
     view.event('warning', '+promoted-slave', promoted);
-    if (failover.cause === 'coordinated') {
+    if (failover.isHandover) {
       // FAILOVER has swapped the roles, but has neither rewritten the config files nor disconnected
       // the clients.
       links.sendSlaveOf(promoted, undefined);
       links.sendSlaveOf(group.master, promoted.address);
+    } else if (failover.cause === 'forced' && group.master.isWorking) {
+      // Each write that the old master still accepts is lost.
+      links.sendSlaveOf(group.master, promoted.address, failover.isMasterAsked);
     }
     group.configEpoch = failover.epoch;
     this.enter(failover, 'reconf_slaves', group.master);

@@ -143,8 +143,8 @@ export class Peer extends Instance {
 
 export interface Failover {
   /**
-   * The trigger: ODOWN, SENTINEL FAILOVER (no election), or SENTINEL FAILOVER COORDINATED (no lost
-   * writes).
+   * The trigger: ODOWN, SENTINEL FAILOVER (no election), or SENTINEL FAILOVER COORDINATED (never
+   * without a handover).
    */
   readonly cause: 'odown' | 'forced' | 'coordinated';
   readonly startMs: number;
@@ -156,6 +156,10 @@ export interface Failover {
   promoted: DataServer | undefined;
   /** Its run ID when it was selected. */
   runId: string;
+  /** Whether the promotion is left to the master's FAILOVER. */
+  isHandover: boolean;
+  /** Whether FAILOVER has been sent, and neither refused nor aborted. */
+  isMasterAsked: boolean;
   /** Whether the master has accepted FAILOVER. */
   isAccepted: boolean;
 }

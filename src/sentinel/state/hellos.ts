@@ -211,7 +211,7 @@ export class Hellos {
 function mayBePaused(instance: Instance): boolean {
   if (!(instance instanceof DataServer)) return false;
   const { failover, master } = instance.group;
-  if (instance === master && failover?.cause === 'coordinated') return true;
+  if (instance === master && failover !== undefined && failover.cause !== 'odown') return true;
   return (
     instance.report.isHandingOver || (instance.isSdown && instance.reportMs < instance.askedMs)
   );

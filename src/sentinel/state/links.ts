@@ -69,11 +69,12 @@ export class Links {
    * Sends SLAVEOF and CONFIG REWRITE, and disconnects the server's clients so that they look up the
    * master again (Redis: `sentinelSendSlaveOf`).
    * @param master undefined to promote the server
+   * @param wasAskedToHandOver whether it may be running a FAILOVER that its last INFO does not show
    */
-  sendSlaveOf(server: DataServer, master: Address | undefined): void {
+  sendSlaveOf(server: DataServer, master: Address | undefined, wasAskedToHandOver = false): void {
     this.send(server, ['MULTI']);
     // It refuses SLAVEOF until then.
-    if (server.report.isHandingOver) this.send(server, ['FAILOVER', 'ABORT']);
+    if (wasAskedToHandOver || server.report.isHandingOver) this.send(server, ['FAILOVER', 'ABORT']);
     this.send(server, [
       'SLAVEOF',
       ...(master === undefined ? ['NO', 'ONE'] : this.view.words(master)),
@@ -93,6 +94,11 @@ export class Links {
   reauthenticate(instanceLink: InstanceLink): void {
     if (instanceLink.isLockedOut) instanceLink.waitingSinceMs = this.view.nowMs;
     instanceLink.refusals.clear();
+    this.reconnect(instanceLink);
+  }
+
+  /** Replaces the links at the next tick. */
+  reconnect(instanceLink: InstanceLink): void {
     instanceLink.dialledMs = 0;
     this.disconnect(instanceLink);
   }

@@ -7,6 +7,9 @@
  *     WAIT  It has every write that WAIT has confirmed on all other servers. So has each server
  *           that a coordinated failover announces, at that moment.
  *     W1    No write is applied twice.
+ *
+ * In `sentinel-forced`, the admin orders plain failovers. These have no election, so WAIT holds only
+ * until one promotes a replica without a handover.
  */
 import { Caller } from '../../cluster/servers/caller.js';
 import { Writer } from '../../cluster/servers/writer.js';
@@ -23,6 +26,7 @@ import { DataServer, DOWN_AFTER_MS, SentinelServer } from './machines.js';
 
 const LENGTH_MS = 20_000;
 const SENTINELS = 3;
+const PLAIN_FAILOVER = 'SENTINEL FAILOVER m';
 /** The Sentinels start when the replicas have synced, and the faults when they know each other. */
 const SYNCED_US = 500_000;
 const BEGIN_US = 4_000_000;
@@ -67,14 +71,26 @@ export const sentinelServers: Scenario = {
     'silence',
   ],
   lengthMs: LENGTH_MS,
-  async run(world, faults, { bug, untilMs = LENGTH_MS }) {
-    const run = new DeploymentRun(world, bug);
+  run: runner('SENTINEL FAILOVER m COORDINATED'),
+};
+
+export const sentinelForced: Scenario = {
+  ...sentinelServers,
+  name: 'sentinel-forced',
+  bugs: {},
+  run: runner(PLAIN_FAILOVER),
+};
+
+/** @param command what the admin sends */
+function runner(command: string): Scenario['run'] {
+  return async (world, faults, { bug, untilMs = LENGTH_MS }) => {
+    const run = new DeploymentRun(world, command, bug);
     await run.begin(faults);
     await world.run(BEGIN_US + untilMs * 1000);
     if (untilMs === LENGTH_MS && world.failure === undefined) await run.heal();
     return run.counts;
-  },
-};
+  };
+}
 
 class DeploymentRun {
   private readonly network: Network;
@@ -87,9 +103,11 @@ class DeploymentRun {
   private readonly restarts: Restarts | undefined;
   private readonly events = Object.fromEntries(COUNTED.map((name) => [name, 0]));
   private isHealed = false;
+  private isOverridden = false;
 
   constructor(
     private readonly world: World,
+    private readonly command: string,
     plant: Bug = () => {},
   ) {
     const network = new Network(world);
@@ -149,15 +167,17 @@ class DeploymentRun {
   }
 
   private announced(leader: SentinelServer): void {
-    const { cause, promoted } = leader.group.failover!;
+    const { cause, isHandover, promoted } = leader.group.failover!;
     const successor = leader.masterAmong(this.data);
     const { replication, runId } = successor.server;
+    if (cause === 'forced' && !isHandover) this.isOverridden = true;
     // The leader cannot know of a restart or demotion since the last INFO.
-    if (cause === 'coordinated' && runId === promoted!.runId && !replication.isReplica)
+    if (isHandover && runId === promoted!.runId && !replication.isReplica)
       this.checkWrites(successor);
   }
 
   private checkWrites(server: DataServer): void {
+    if (this.isOverridden) return;
     for (const writer of this.writers)
       this.world.attempt(() => writer.check(server.text(writer.key), () => true));
   }
@@ -197,7 +217,7 @@ class DeploymentRun {
 
   private order({ host }: SentinelServer): void {
     if (this.isHealed) return;
-    const command = 'SENTINEL FAILOVER m COORDINATED';
+    const { command } = this;
     this.world.milestone(host, `is sent ${command}`);
     this.newCaller().call(host.address, command.split(' '), () => {});
   }
