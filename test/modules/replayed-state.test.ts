@@ -77,7 +77,7 @@ test('a t-digest that is used during MIGRATESLOTS is the same on the target and 
   // The handover waits for the target's replica.
   await replica.ask('CLIENT PAUSE 100000 WRITE');
   await source.ask(`CLUSTER MIGRATESLOTS SLOTSRANGE 5061 5061 NODE ${target.id}`);
-  await until(() => target.server.call('CLUSTER', 'COUNTKEYSINSLOT', 5061) === 2);
+  await until(() => String(target.server.call('INFO', 'keyspace')).includes('keys=2,'));
   await useDigest(source.client, 2);
   const wanted = await source.ask(QUANTILES);
   await run(replica.client, 'CLIENT UNPAUSE', 'READONLY');

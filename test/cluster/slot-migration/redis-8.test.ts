@@ -1,4 +1,4 @@
-/** What clients see of an atomic slot migration with `redis-version 8.x`, and the errors of CLUSTER MIGRATION. */
+/** What clients see of an atomic slot migration, and the errors of CLUSTER MIGRATION. */
 
 import { expect, test } from 'vitest';
 import { Opened } from '../../support/opened.js';
@@ -6,7 +6,6 @@ import { until } from '../../support/wait.js';
 import { Nodes, type TestNode } from '../nodes.js';
 
 const nodes = new Nodes(new Opened());
-const REDIS_8 = { 'redis-version': '8.8.0' };
 const KEYS = 8000;
 const BAR_SLOT = 5061;
 
@@ -17,7 +16,7 @@ function migrationInfo({ server }: TestNode): Record<string, number> {
 }
 
 /** Starts to import the slot of `{bar}`, and holds the source when the first keys have arrived. */
-async function heldImport(options: object) {
+async function heldImport(options: object = {}) {
   const [source, target] = await nodes.masters(2, () => options);
   const replica = await nodes.replicaOf(target, options);
   await source.client.pipeline(Array.from({ length: KEYS }, (_, i) => ['SET', `{bar}${i}`, i]));
@@ -30,7 +29,7 @@ async function heldImport(options: object) {
 }
 
 test('the target and its replica list and count imported keys only after the handover', async () => {
-  const { source, target, replica } = await heldImport(REDIS_8);
+  const { source, target, replica } = await heldImport();
   expect(target.server.call('RANDOMKEY')).toBe(null);
   await target.ask('SET foo own');
   await nodes.until(replica, 'DBSIZE', ':1');
@@ -50,14 +49,14 @@ test('the target and its replica list and count imported keys only after the han
   expect(await source.ask('DBSIZE')).toBe(':0');
 });
 
-test('by default, imported keys are counted at once, and CLUSTER INFO is that of Redis 7', async () => {
-  const { target } = await heldImport({});
+test('with version 7.2, imported keys are counted at once, and CLUSTER INFO is that of Redis 7', async () => {
+  const { target } = await heldImport({ 'redis-version': '7.2.6' });
   expect(target.server.call('DBSIZE')).toBeGreaterThan(0);
   expect(migrationInfo(target)).toEqual({});
 });
 
 test('CLUSTER INFO shows a running migration, and the deletion of its keys after a cancel', async () => {
-  const { source, target } = await heldImport(REDIS_8);
+  const { source, target } = await heldImport();
   for (const node of [source, target])
     expect(migrationInfo(node)).toMatchObject({ active_tasks: 1, active_trim_running: 0 });
   await target.ask('CLIENT PAUSE 100000 WRITE');

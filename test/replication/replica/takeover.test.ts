@@ -265,7 +265,7 @@ describe('during a swapdb load the old dataset', () => {
     expect(rig.info('persistence', 'async_loading')).toBe('1');
     expect(await rig.ask(client, 'KEYS *')).toBe('*1 $3 old');
     expect(await rig.ask(client, 'REPLICAOF NO ONE')).toMatch(/^-LOADING/);
-    expect(await rig.ask(client, 'CONFIG SET appendonly yes')).toMatch(/^-LOADING/);
+    expect(await rig.ask(client, 'CONFIG SET repl-diskless-load disabled')).toMatch(/^-LOADING/);
     const other = rig.connect();
     await rig.ask(other, 'SELECT 2', 'WATCH 2:x', 'MULTI', 'PING');
     await end();
