@@ -25,7 +25,7 @@ function linked(folder: string, name: string): [program: string, main: string] {
 
 test('redis-server runs the server', () => {
   const [node, link] = linked(opened.folder(), 'redis-server');
-  expect(execFileSync(node, [link, '-v'], { encoding: 'utf8' })).toMatch(/^Redis server v=7/);
+  expect(execFileSync(node, [link, '-v'], { encoding: 'utf8' })).toMatch(/^Redis server v=8/);
 });
 
 test.runIf(process.platform === 'linux').each([

@@ -76,6 +76,6 @@ test.each([
 test('are deleted if the slot was not MIGRATING', async () => {
   const [source, target] = await start();
   await run(target.client, `${SLOT} IMPORTING ${source.id}`, `${SLOT} NODE ${target.id}`);
-  await nodes.until(source, 'INFO keyspace', /^(?!.*db1)/s);
+  await nodes.untilEmpty(source);
   expect(await source.text('CLUSTER NODES')).not.toContain('[5061');
 });

@@ -86,6 +86,11 @@ export class Nodes {
     for (const node of this.running) await this.until(node, 'CLUSTER INFO', 'cluster_state:ok');
   }
 
+  /** Waits until the node has no keys, not even those of other nodes' slots, which DBSIZE hides. */
+  untilEmpty(node: TestNode): Promise<void> {
+    return this.until(node, 'INFO keyspace', /Keyspace\s*$/);
+  }
+
   /** Advances the clocks until the reply to a request matches. */
   async until(node: TestNode, request: string, wanted: string | RegExp): Promise<void> {
     let reply = '';

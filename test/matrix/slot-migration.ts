@@ -13,6 +13,9 @@ import { textOf } from './read-back.js';
 import { info, type Node, type Stage } from './stage.js';
 import { runStep, succeed } from './workload.js';
 
+/** DBSIZE would hide the keys of another node's slots. */
+const storedKeys = ({ server }: Node) => server.core.keyspace.databases[0].size;
+
 export class SlotMigration {
   private constructor(
     private readonly stage: Stage,
@@ -43,7 +46,7 @@ export class SlotMigration {
     const wanted = share * this.source.server.keys().length;
     await this.begin();
     await this.stage.until(() => {
-      if (share < 1 && Number(this.target.server.call('DBSIZE')) >= wanted) return true;
+      if (share < 1 && storedKeys(this.target) >= wanted) return true;
       return !this.isCopying;
     }, 0);
     await this.cluster.pause(this.cluster.nodes[1]);
@@ -89,13 +92,13 @@ export class SlotMigration {
     const hasEnded = () => /success|failed|cancelled/.test(this.state);
     await this.stage.until(hasEnded, 0);
     if (mayHaveFailed && this.state !== 'success') {
-      await this.stage.until(() => this.target.server.call('DBSIZE') === 0, 1);
+      await this.stage.until(() => storedKeys(this.target) === 0, 1);
       await this.begin();
       await this.stage.until(hasEnded, 0);
     }
     const all = showReply(await this.admin.send('CLUSTER', 'GETSLOTMIGRATIONS'));
     expect(this.state, all).toBe('success');
-    await this.stage.until(() => this.source.server.call('DBSIZE') === 0, 1);
+    await this.stage.until(() => storedKeys(this.source) === 0, 1);
   }
 
   private async begin(): Promise<void> {

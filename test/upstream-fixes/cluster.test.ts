@@ -114,7 +114,7 @@ test('adjacent ranges migrate with hz 1, after the bus links were killed (Redis 
   );
   expect(await target.ask('CLUSTER MIGRATION IMPORT 0 5 6 9')).not.toMatch(/^-/);
   await nodes.until(target, 'CLUSTER NODES', /myself.* 0-9 /);
-  await nodes.until(source, 'DBSIZE', ':0');
+  await nodes.untilEmpty(source);
   expect(await target.ask('DBSIZE')).toBe(':1');
 });
 

@@ -57,7 +57,7 @@ test('during CLUSTER MIGRATESLOTS every write either reaches the target or gets 
     /EXPORT slot_ranges 0-6000 .* state success/,
   );
   expect(await b.text('CLUSTER GETSLOTMIGRATIONS')).toMatch(/IMPORT .* state success/);
-  await nodes.until(a, 'DBSIZE', ':0');
+  await nodes.untilEmpty(a);
   await nodes.until(replica, 'DEBUG DIGEST', await b.ask('DEBUG DIGEST'));
 });
 

@@ -26,7 +26,7 @@ async function moveUntil(source: TestNode, target: TestNode, isReached: () => bo
 }
 
 const hasArrived = ({ server }: TestNode) =>
-  server.call('CLUSTER', 'COUNTKEYSINSLOT', BAR_SLOT) !== 0;
+  server.core.keyspace.databases[0].slotIndex.count(BAR_SLOT) !== 0;
 
 async function outcome(source: TestNode): Promise<string> {
   await until(() => /success|failed/.test(stateOf(source)));
@@ -63,7 +63,7 @@ test.each([
   await a.client.pipeline(requests);
   await resume();
   expect(await outcome(a)).toContain('state success');
-  expect(await b.ask('DBSIZE')).toBe(':0');
+  expect(await b.text('INFO keyspace')).not.toContain('db0');
 });
 
 test('keys deleted during the migration by a TEMPORARY index or a TTL are gone on both nodes', async () => {
@@ -72,10 +72,10 @@ test('keys deleted during the migration by a TEMPORARY index or a TTL are gone o
   await addDocuments(a);
   await run(a.client, 'SET b volatile PX 500', 'FT.SEARCH idx * LIMIT 0 0');
   await moveUntil(a, b, () => hasArrived(b));
-  await nodes.until(a, 'DBSIZE', /^:0$/);
+  await nodes.untilEmpty(a);
   await resume();
   expect(await outcome(a)).toContain('state success');
-  expect(await b.ask('DBSIZE')).toBe(':0');
+  expect(await b.text('INFO keyspace')).not.toContain('db0');
 });
 
 test('FLUSHALL during the handover waits until the migration completes', async () => {
