@@ -52,7 +52,8 @@ test('a key-by-key migration replies ASK and TRYAGAIN, then redirects blocked cl
   await b.ask(`CLUSTER SETSLOT 5061 NODE ${b.id}`);
   expect(await popped).toBe(`-MOVED 5061 ${b.address}`);
   expect(showReply((await listener.nextOutOfBand()).reply)).toBe('["sunsubscribe" "bar" :0]');
-  await nodes.untilEmpty(a);
+  // The key that has not migrated is kept for a repair (left-behind.test.ts).
+  expect(await a.ask('DBSIZE')).toBe(':1');
 });
 
 test('a replica serves reads after READONLY, receives PUBLISH, and inherits MIGRATING slots on failover', async () => {

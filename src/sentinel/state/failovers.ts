@@ -253,7 +253,7 @@ export class Failovers {
     return isLate;
   }
 
-  /** Goes on without the master. If its writes are paused, they stay so, and none of them is lost. */
+  /** Continues without the master. If its writes are paused, they stay so, and none of them is lost. */
   private force({ name }: Group, failover: Failover, why: string): void {
     this.parts.view.outside.log('warning', `The master of ${name} ${why}. Forcing the failover.`);
     failover.isHandover = false;
