@@ -19,7 +19,7 @@ export function redirectDisplacedClients({
   );
   for (const { name, subscribers } of [...pubsub.topics('shard').values()]) {
     const slot = keySlot(name, 0, name.length);
-    if (routes.isMine(slot) || routes.isMasters(slot) || routes.isImporting(slot)) continue;
+    if (routes.isMine(slot) || routes.isMasters(slot) || routes.expectsKeys(slot)) continue;
     for (const client of [...subscribers.values()]) {
       const left = pubsub.unsubscribe(client, 'shard', name);
       pubsub.tell(client, encodeConfirmation(client.resp, 'sunsubscribe', name, left));

@@ -121,6 +121,10 @@ export class Routes implements SlotRoutes {
     return this.view.myself.isMaster && this.view.slots.importing.has(slot);
   }
 
+  expectsKeys(slot: number): boolean {
+    return this.isImporting(slot) && !this.view.slots.leftBehind.has(slot);
+  }
+
   ownerAddress(slot: number, client: ClientApi): string | undefined {
     const owner = this.view.slots.owners[slot]!;
     return isAddressLost(owner, this.view, this.config) ? undefined : this.addressOf(owner, client);

@@ -229,6 +229,7 @@ export class Admin {
       throw new ReplyError(`ERR I'm already the owner of hash slot ${slot}`);
     }
     view.slots.importing.set(slot, this.partner(id));
+    view.slots.leftBehind.delete(slot);
     this.openSlotsChanged();
   }
 

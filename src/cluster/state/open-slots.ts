@@ -102,6 +102,7 @@ export function keepLeftBehind(
   for (const slot of migrated) {
     if (facts.keysIn(slot) === 0) continue;
     slots.importing.set(slot, claimant);
+    slots.leftBehind.add(slot);
     view.log(
       'warning',
       `Slot ${slot} has migrated without ${facts.keysIn(slot)} of its keys. They stay on this ` +

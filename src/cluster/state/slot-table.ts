@@ -18,6 +18,8 @@ export class SlotTable {
   /** Open slots, with the target or source node. */
   readonly migrating = new Map<number, ClusterNode>();
   readonly importing = new Map<number, ClusterNode>();
+  /** The slots that were last opened only to keep their keys here (`keepLeftBehind`). Not saved. */
+  readonly leftBehind = new Set<number>();
   /**
    * Slots that their owner no longer claims (Redis: `owner_not_claiming_slot`). They stay bound to
    * it for redirects until another node claims them, but are left out of the packets that this node

@@ -106,7 +106,7 @@ export class SlotRouter {
     const { routes } = this;
     if (!routes.isUp) return CLUSTER_DOWN;
     const slot = firstSlot(command, args);
-    if (routes.isMine(slot) || routes.isImporting(slot)) return undefined;
+    if (routes.isMine(slot) || routes.expectsKeys(slot)) return undefined;
     if (!routes.hasOwner(slot)) return NOT_SERVED;
     if (routes.isMasters(slot) && readsAtReplica(client, command.bits)) return undefined;
     return this.moved(slot, client);

@@ -22,6 +22,8 @@ export interface SlotRoutes {
   /** Whether the slot is in the MIGRATING or IMPORTING state of a key-by-key migration. */
   isMigrating(slot: number): boolean;
   isImporting(slot: number): boolean;
+  /** Whether the slot is IMPORTING, and not merely because a migration has left keys here. */
+  expectsKeys(slot: number): boolean;
   /**
    * Whether a command with these bits must wait because the slot is being copied or handed over.
    */
