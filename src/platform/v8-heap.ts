@@ -1,4 +1,5 @@
 /** This thread's V8 heap: its limit, its size, and garbage collection on request. */
+import { totalmem } from 'node:os';
 import {
   cachedDataVersionTag,
   getHeapSpaceStatistics,
@@ -60,7 +61,7 @@ function usedBytesOnBun(): number {
 }
 
 /** The limit of both generations together, in bytes; Infinity if the runtime reports 0, which means unknown. */
-export function totalHeapLimit(): number {
+function totalHeapLimit(): number {
   return getHeapStatistics().heap_size_limit || Number.POSITIVE_INFINITY;
 }
 
@@ -87,11 +88,15 @@ export function oldSpaceLimit(
   totalBytes: number,
   flags: string,
   worker: { readonly maxOldGenerationSizeMb?: number },
+  memoryBytes = () => Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY),
 ): number {
   const semiSpace = flagBytes(flags, 'max-semi-space-size');
+  const percent = flagValue(flags, 'max-old-space-size-percentage');
   // V8 may round a semi-space up to a power of two.
   const youngMax = semiSpace === undefined ? YOUNG_MAX_BYTES : 6 * semiSpace;
   const stated = [
+    // Node.js rounds down to MiB, both before and after it takes the share.
+    percent && Math.floor((Math.floor(memoryBytes() / MIB) * percent) / 100) * MIB,
     flagBytes(flags, 'max-old-space-size'),
     (worker.maxOldGenerationSizeMb ?? 0) * MIB,
   ];
@@ -104,11 +109,17 @@ export function oldSpaceLimit(
   return totalBytes - Math.min(YOUNG_MAX_BYTES, totalBytes * YOUNG_MAX_SHARE);
 }
 
-/** The last value of a flag that is given in MiB, as bytes. V8 accepts `_` in place of `-`. */
+/** The last value of a flag that is given in MiB, as bytes. */
 function flagBytes(flags: string, name: string): number | undefined {
-  const all = flags.replaceAll('_', '-').matchAll(new RegExp(`--${name}=(\\d+)`, 'g'));
-  const value = [...all].at(-1)?.[1];
-  return value === undefined ? undefined : Number(value) * MIB;
+  const value = flagValue(flags, name);
+  return value === undefined ? undefined : value * MIB;
+}
+
+/** The last value of a numeric flag. `_` may stand for `-`, and Node's own flags need no `=`. */
+function flagValue(flags: string, name: string): number | undefined {
+  const pattern = new RegExp(`--${name}[= ]+([\\d.]+)`, 'g');
+  const value = [...flags.replaceAll('_', '-').replaceAll('"', '').matchAll(pattern)].at(-1)?.[1];
+  return value === undefined ? undefined : Number(value);
 }
 
 /** V8's `gc` function. The flag that exposes it is set for a moment, unless it was on. */

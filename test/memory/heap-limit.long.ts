@@ -1,4 +1,5 @@
 /** Servers near V8's heap limit: scripts, loads, replicas and hosts of the library. None may abort. */
+import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
@@ -66,6 +67,53 @@ describe('a full heap', () => {
       text: expect.stringMatching(/OOM|not enough memory/),
     });
     expect(await text(client, 'PING')).toBe('+PONG');
+  });
+
+  test.each([
+    ['closures', 'local f while true do local g = f f = function() return g end end'],
+    [
+      'wrapped closures',
+      'local function wrap(g) return function() return g() end end local f while true do f = wrap(f) end',
+    ],
+    ['closures in a tail call', 'local function go(g) return go(function() return g end) end go()'],
+    [
+      'iterators',
+      "local f while true do local g, h = f, ('x'):gmatch('.') f = function() return g, h end end",
+    ],
+    [
+      'coroutines',
+      'local c while true do local d = c c = coroutine.wrap(function(...) coroutine.yield() return d end) c(unpack({}, 1, 200)) end',
+    ],
+    [
+      'metatables of proxies',
+      'local p while true do local q = newproxy(true) getmetatable(q).p = p p = q end',
+    ],
+  ])('aborts a script or function that chains %s', async (_what, body) => {
+    for (const heapMb of [SMALL_MB, 128]) {
+      const [client] = await start(heapMb);
+      await client.send(
+        'FUNCTION',
+        'LOAD',
+        `#!lua name=l\nredis.register_function('f', function() ${body} end)`,
+      );
+      for (const request of [
+        ['EVAL', body, 0],
+        ['FCALL', 'f', 0],
+      ])
+        expect(showReply(await client.send(...request))).toMatch(/not enough memory/);
+      const garbage = 'local f for i = 1, 3e6 do f = function() return i end end return f()';
+      expect(showReply(await client.send('EVAL', garbage, 0))).toBe(':3000000');
+    }
+  });
+
+  test('is noticed under --max-old-space-size-percentage', async () => {
+    const percent =
+      (100 * 48.5 * 2 ** 20) / Math.min(totalmem(), process.constrainedMemory() || Infinity);
+    const NODE_OPTIONS = `--max-old-space-size-percentage=${percent.toFixed(4)}`;
+    const server = ServerProcess.withEnvironment({ NODE_OPTIONS }, opened.folder(), '--save', '');
+    const [client] = await opened.process(server);
+    expect(await info(client, 'js_heap_limit')).toBe(48 * 2 ** 20);
+    await addUntilRefused(async () => client, SETS);
   });
 
   test('loses no document of an index, if a script catches the error and then queries', async () => {

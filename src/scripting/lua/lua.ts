@@ -28,7 +28,7 @@
 
 import { performance } from 'node:perf_hooks';
 import { stackOf } from '../../platform/stack-trace.js';
-import { totalHeapLimit } from '../../platform/v8-heap.js';
+import { v8Heap } from '../../platform/v8-heap.js';
 import { isStringTooLong } from '../../text/latin1.js';
 import { ownString } from '../../text/own-string.js';
 import { Attempt, DirectAttempt } from './attempt.js';
@@ -94,8 +94,13 @@ const LEVELS_STEPS = 300;
 const COMPILE_STEPS = 20;
 /** The characters that are copied in one step. */
 const COPIED_PER_STEP = 64;
+/**
+ * About the fastest that a script can fill the heap. Running time is charged at this rate, which
+ * covers the objects that nothing else counts, such as closures and argument lists.
+ */
+const BYTES_PER_US = 2048;
 /** The default memory limit of a script in bytes; lower if V8's heap is small. */
-const DEFAULT_MEMORY_LIMIT = Math.min(1024 ** 3, totalHeapLimit() * 0.4);
+const DEFAULT_MEMORY_LIMIT = Math.min(1024 ** 3, v8Heap.limitBytes * 0.4);
 
 /** How often a plain form may refill its step counter before it restarts as a generator. */
 const MAX_REFILLS = 16;
@@ -419,6 +424,8 @@ export class Lua implements Interpreter {
 
   refill(): void {
     this.budget = this.pace.next();
+    // An attempt is too short to fill the heap, and a check would restart it.
+    if (!(this.run instanceof Attempt)) this.charged += BYTES_PER_US * this.pace.lastUs;
   }
 
   resume(): void {

@@ -1,5 +1,5 @@
 /**
- * The memory limit of a script. Allocations are only counted. Each time the count passes
+ * The memory limit of a script. Allocations are only estimated. Each time their sum passes
  * CHECK_BYTES, the actual heap usage is measured, because most of what was counted may already be
  * garbage. What the script stores in keys is not its own memory.
  */

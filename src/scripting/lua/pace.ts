@@ -14,9 +14,13 @@ const LOOK_US = 500;
 export const FIRST_STEPS = 2000;
 const MIN_STEPS = 50;
 const MAX_STEPS = 20_000;
+/** A longer interval was spent in commands, or waiting for the CPU. */
+const LAST_MAX_US = 2 * LOOK_US;
 const UNKNOWN = -1;
 
 export class Pace {
+  /** The length of the last interval, in whole microseconds up to LAST_MAX_US. */
+  lastUs = 0;
   /** The steps in the current interval. */
   private steps = FIRST_STEPS;
   /** The start time of the current interval. */
@@ -42,6 +46,7 @@ export class Pace {
     const took = now - this.since;
     const isKnown = this.since !== UNKNOWN;
     this.since = now;
+    this.lastUs = isKnown ? Math.ceil(Math.min(took, LAST_MAX_US)) : 0;
     if (!isKnown) return this.steps;
     if (took > LOOK_US) {
       this.steps = Math.max(MIN_STEPS, Math.floor((this.steps * LOOK_US) / took));

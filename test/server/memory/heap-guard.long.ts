@@ -160,6 +160,13 @@ test.each([
   expect(oldSpaceLimit(total * MB, flags, {})).toBe(old * MB);
 });
 
+test.each([
+  '--max-old-space-size-percentage=1.5',
+  '--max-old-space-size-percentage 1.5 --max-old-space-size=100',
+])('%s is a share of the memory', (flags) => {
+  expect(oldSpaceLimit((61 + 96) * MB, flags, {}, () => 4 * GB)).toBe(61 * MB);
+});
+
 test("a worker's old space limit comes from its resourceLimits", () => {
   expect(oldSpaceLimit(80 * MB, '', { maxOldGenerationSizeMb: 32 })).toBe(32 * MB);
 });
