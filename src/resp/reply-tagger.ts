@@ -7,6 +7,9 @@
  *
  *     ,3.5            *2 :44 +3.5
  *     %1 key value    *2 :37 *2 key value
+ *
+ * A reply whose elements would not fit into the heap is cut off there, and becomes an error. The
+ * connection stays usable.
  */
 
 export type TypedReply =
@@ -33,12 +36,29 @@ const AGGREGATES = { '*': 'array', '~': 'set', '%': 'map', '>': 'push' } as cons
 const LINE_FEED = 10;
 /** The length of a verbatim string's format prefix, such as `txt:`. */
 const FORMAT_BYTES = 4;
+const NULL = '$-1\r\n';
+/** Not a type of RESP: it marks the place where a reply was cut off. */
+const CUT_MARK = '?';
+
+export const TOO_LARGE = {
+  type: 'error',
+  bytes: Buffer.from(
+    'OOM the command has run, but its reply is too large for the free heap. Read the data in parts.',
+  ),
+} as const;
 
 export class ReplyTagger {
   /** The incomplete line received so far. */
   private line = '';
   /** The remaining bytes of the current bulk string, including its CRLF. */
   private stringBytes = 0;
+  /** The elements of the current reply that have been announced, at any depth, and not begun. */
+  private missing = 0;
+  /** Whether the rest of the current reply is dropped. */
+  private isCut = false;
+
+  /** @param hasRoomFor whether this many more elements may be parsed */
+  constructor(private readonly hasRoomFor: (elements: number) => boolean = () => true) {}
 
   /**
    * @param bytes the next chunk of a connection's replies
@@ -55,7 +75,7 @@ export class ReplyTagger {
       at = end;
       if (isString) {
         this.stringBytes -= piece.length;
-        pieces.push(piece);
+        if (!this.isCut) pieces.push(piece);
         continue;
       }
       this.line += piece.toString('latin1');
@@ -68,9 +88,21 @@ export class ReplyTagger {
   }
 
   private tagLine(mark: string, rest: string): string {
+    if (this.missing === 0) this.isCut = false;
+    else this.missing--;
+    const others = this.missing;
+    const tagged = this.tagElement(mark, rest);
+    if (this.isCut) return '';
+    if (this.missing === others || this.hasRoomFor(this.missing - others)) return tagged;
+    this.isCut = true;
+    // The parser still waits for the other elements.
+    return `*2\r\n:${CUT_MARK.charCodeAt(0)}\r\n${NULL.repeat(1 + others)}`;
+  }
+
+  private tagElement(mark: string, rest: string): string {
     const tag = mark.charCodeAt(0);
     if ('+-:(,#'.includes(mark)) return `*2\r\n:${tag}\r\n+${rest}\r\n`;
-    if (mark === '_' || rest === '-1') return '$-1\r\n';
+    if (mark === '_' || rest === '-1') return NULL;
     if (!'$=!*~%>|'.includes(mark) || !/^\d{1,10}$/.test(rest)) {
       throw new Error('the peer does not speak RESP');
     }
@@ -80,7 +112,9 @@ export class ReplyTagger {
       return `*2\r\n:${tag}\r\n$${count}\r\n`;
     }
     // An attribute has a third element: the value that it describes.
-    return `*${mark === '|' ? 3 : 2}\r\n:${tag}\r\n*${'%|'.includes(mark) ? 2 * count : count}\r\n`;
+    const items = '%|'.includes(mark) ? 2 * count : count;
+    this.missing += mark === '|' ? items + 1 : items;
+    return `*${mark === '|' ? 3 : 2}\r\n:${tag}\r\n*${items}\r\n`;
   }
 }
 
@@ -89,10 +123,14 @@ export function typedReply(tagged: unknown): TypedReply {
   if (tagged === null) return { type: 'null' };
   const [first, content, value] = tagged as [number, Buffer | unknown[], unknown];
   const mark = String.fromCharCode(first);
-  if (mark === '|') return typedReply(value);
+  if (mark === CUT_MARK) return TOO_LARGE;
   if (Array.isArray(content)) {
     // In place, so that a long reply is not on the heap twice.
-    for (let i = 0; i < content.length; i++) content[i] = typedReply(content[i]);
+    for (let i = 0; i < content.length; i++) {
+      content[i] = typedReply(content[i]);
+      if (content[i] === TOO_LARGE) return TOO_LARGE;
+    }
+    if (mark === '|') return typedReply(value);
     return { type: AGGREGATES[mark as keyof typeof AGGREGATES], items: content as TypedReply[] };
   }
   const bytes = mark === '=' ? content.subarray(FORMAT_BYTES) : content;

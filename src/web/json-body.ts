@@ -8,7 +8,8 @@
 import { isAscii } from 'node:buffer';
 import type { ServerResponse } from 'node:http';
 import { finished } from 'node:stream';
-import { HeapMark, processHeap } from '../platform/heap-gauge.js';
+import { processHeap } from '../platform/heap-gauge.js';
+import { HeapRoom, roomFor, UNCHECKED_BYTES } from '../platform/heap-room.js';
 import { HttpError, readBody, type Unchecked } from './http.js';
 
 /** The measured peak for an argument with a short reply, and what a command adds to that. */
@@ -16,12 +17,7 @@ const REST_VALUE_BYTES = 220;
 const CONTAINER_BYTES = 350;
 /** The web UI also keeps each argument as a Buffer, and formats its reply. */
 export const UI_VALUE_BYTES = 440;
-/** Smaller requests are always served, so that keys can be deleted from a full heap. */
-const UNCHECKED_BYTES = 1024 * 1024;
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?/.source;
-
-/** For all servers of the process, which share the heap. */
-let reservedBytes = 0;
 
 /** @throws HttpError if the body is too large or is not a JSON object */
 export async function readJson<T>(
@@ -51,12 +47,9 @@ export function parseCommands(response: ServerResponse, body: Buffer): unknown {
 
 /** @throws HttpError 413 if the heap cannot take `bytes`, or 503 beside other large requests */
 export function expectRoom(bytes: number): void {
-  if (bytes <= UNCHECKED_BYTES) return;
-  const spareBytes = HeapMark.Exhausted * processHeap.limitBytes - bytes;
-  const fits = () => processHeap.usedBytes + reservedBytes <= spareBytes;
-  if (reservedBytes < spareBytes && !fits()) processHeap.measure();
-  if (fits()) return;
-  if (reservedBytes > 0 && spareBytes > 0)
+  const room = roomFor(bytes);
+  if (room === 'now') return;
+  if (room === 'later')
     throw new HttpError(503, 'Other large requests are using the heap.', { 'Retry-After': '1' });
   throw new HttpError(413, "The request is too large for the server's free heap. Split it up.");
 }
@@ -67,9 +60,9 @@ function reserveRoom(response: ServerResponse, body: Buffer, valueBytes: number)
   const bytes = expandedBytes(body.toString('latin1'), valueBytes);
   // The text and its parsed strings are needed only briefly. Beyond ASCII they may be UTF-16.
   expectRoom(bytes + (isAscii(body) ? 2 : 4) * body.length);
-  if (bytes <= UNCHECKED_BYTES) return;
-  reservedBytes += bytes;
-  finished(response, () => (reservedBytes -= bytes));
+  const room = new HeapRoom();
+  room.add(bytes);
+  finished(response, () => room.release());
 }
 
 /** Stops counting at the size of the heap. The text need not be valid JSON. */

@@ -10,6 +10,7 @@
  *
  * Source: https://upstash.com/docs/redis/features/restapi
  */
+
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Server } from '../app/server.js';
@@ -22,6 +23,7 @@ import { isStreamed, streamEvents } from './event-stream.js';
 import { HttpError, JSON_TYPE, readBody, send, type Target } from './http.js';
 import { parseCommands } from './json-body.js';
 import { COMMANDS_MAX_BYTES, OneRequest, type Word } from './one-request.js';
+import { expectRoomForText } from './reply-room.js';
 
 const TOKEN_PARAMETER = '_token';
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT'];
@@ -66,11 +68,13 @@ export async function answerRest(
       connection,
       commands,
     );
+    expectRoomForText(replies);
     return send(response, 200, JSON_TYPE, `[${replies.map(outcome)}]`);
   }
   const reply = await connection.run(
     url.pathname === '/' ? wordsOf(parseCommands(response, body)) : wordsOfUrl(url, body),
   );
+  expectRoomForText([reply]);
   send(response, reply.type === 'error' ? 400 : 200, JSON_TYPE, outcome(reply));
 }
 

@@ -47,3 +47,43 @@ test('a request keeps its share of the heap until it has its replies', async () 
   expect(await blocked).toBe(200);
   expect(await post('/', large)).toBe(200);
 });
+
+test('a reply that does not fit the heap is an error, and the others of its pipeline are not', async () => {
+  const { client, port } = await start();
+  const headers = { authorization: 'Bearer t' };
+  const post = (path: string, body: unknown) =>
+    ask(port, path, { method: 'POST', headers, body: JSON.stringify(body) });
+  const fill = `for i = 1, ${MANY} do redis.call('RPUSH', 'l', i) end
+    for i = 1, 60000 do redis.call('XADD', 's', '*', 'f', i) end`;
+  await client.pipeline([
+    ['EVAL', fill, 0],
+    ['SETRANGE', 'zeros', 10_000_000, 'x'],
+    ['SET', 'text', 'x'.repeat(5_000_000)],
+  ]);
+  const tooLarge = /OOM the command has run, but its reply is too large/;
+  const visitor = new Visitor(port);
+  await visitor.ask('session');
+  for (const line of ['LRANGE l 0 -1', 'XRANGE s - +', 'GET zeros']) {
+    expect(await post('/', line.split(' '))).toMatchObject({
+      status: 400,
+      text: expect.stringMatching(tooLarge),
+    });
+    expect((await visitor.post('command', { line })).text).toMatch(tooLarge);
+  }
+  const pipeline = await post('/pipeline', [
+    ['INCR', 'n'],
+    ['XRANGE', 's', '-', '+'],
+    ['INCR', 'n'],
+  ]);
+  expect(JSON.parse(pipeline.text)).toEqual([
+    { result: 1 },
+    { error: expect.stringMatching(tooLarge) },
+    { result: 2 },
+  ]);
+  const ranges = await post('/pipeline', Array(400).fill(['LRANGE', 'l', 0, 2000]));
+  expect(ranges.text).toMatch(tooLarge);
+  for (const line of ['LRANGE l 0 79999', 'GET text']) {
+    expect((await post('/', line.split(' '))).status).toBe(200);
+    expect((await visitor.post('command', { line })).text).not.toMatch(tooLarge);
+  }
+});

@@ -2,8 +2,10 @@
  * A promise-based wrapper around RespClient, for the web UI, `respd cli` and seeding a library
  * server.
  */
+
 import type { Duplex } from 'node:stream';
 import Denque from 'denque';
+import { HeapRoom } from '../../platform/heap-room.js';
 import { encodeWords } from '../../resp/encode-request.js';
 import { ReplyTagger, type TypedReply, typedReply } from '../../resp/reply-tagger.js';
 import { type Reply, RespClient } from './resp-client.js';
@@ -22,6 +24,9 @@ export class CommandError extends Error {
   }
 }
 
+/** The measured peak of the heap for an element of a reply that is parsed and then formatted. */
+const ELEMENT_BYTES = 400;
+
 /** Strings are sent as UTF-8. */
 export type Argument = string | number | bigint | Uint8Array;
 
@@ -34,18 +39,21 @@ export class Link {
     resolve(reply: TypedReply): void;
     reject(error: Error): void;
   }>();
+  /** For the replies of a pipeline, which its sender may keep until it has the last one. */
+  private readonly room = new HeapRoom();
   /** The reason that the link closed, with the code CLOSED. */
   private end: CommandError | undefined = undefined;
 
   /** @param stream connected or connecting */
   constructor(stream: Duplex) {
-    const tagger = new ReplyTagger();
+    const tagger = new ReplyTagger((elements) => this.room.add(elements * ELEMENT_BYTES));
     this.client = new RespClient(() => stream, {
       convert: (bytes) => tagger.tag(bytes),
       onReply: (tagged) => {
         const reply = typedReply(tagged);
         const asker = reply.type === 'push' ? undefined : this.waiting.shift();
         (asker?.resolve ?? this.onMessage)(reply);
+        if (this.waiting.isEmpty()) this.room.release();
       },
       onClose: (error) => this.close(error?.message || error?.code),
     });
@@ -83,6 +91,7 @@ export class Link {
     if (this.end !== undefined) return;
     this.end = new CommandError(`CLOSED ${reason}`);
     this.client.close();
+    this.room.release();
     for (const { reject } of this.waiting.toArray()) reject(this.end);
     this.waiting.clear();
     this.onClose(this.end);

@@ -1,4 +1,5 @@
 /** Runs a console line or a key edit, and gives hints for a line that is being typed. */
+
 import { readableReply } from '../../resp/reply-text.js';
 import { countArgs, splitArgs } from '../../text/quote.js';
 import type { ReplyOf } from '../contract/routes.js';
@@ -6,6 +7,7 @@ import type { CommandRequest, KeyWord } from '../contract/status.js';
 import type { Unchecked } from '../http.js';
 import { HttpError } from '../http.js';
 import { expectRoom, UI_VALUE_BYTES } from '../json-body.js';
+import { expectRoomForText } from '../reply-room.js';
 import type { ActionRequest } from './endpoint.js';
 
 /** Replies are truncated to this many characters. */
@@ -24,6 +26,7 @@ export async function command({
     refused === undefined
       ? await connections.request(words)
       : ({ type: 'error', bytes: Buffer.from(refused) } as const);
+  expectRoomForText([reply]);
   const whole = readableReply(reply, words);
   const text =
     whole.length > SHOWN_MAX
