@@ -23,6 +23,8 @@ export interface ModuleHost {
   isLoading(): boolean;
   /** While this is set, writes wait for `ModulePart.reduceBacklog`. Only one module may use it. */
   setBacklogged(isFull: boolean): void;
+  /** `maxmemory`, if writes may be refused there; 0 if any key can be evicted, or all are accepted. */
+  hardLimitBytes(): number;
   /** Propagates a command for database 0, outside any client's command. */
   propagate(command: Args): void;
   /** `DefinitionsApi.expire`; false outside a cluster. */

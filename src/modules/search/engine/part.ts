@@ -25,11 +25,13 @@ export class SearchPart implements ModulePart {
   }
 
   get search(): Search {
-    const { clock, config, isLoading, keyspace, mustWait, setBacklogged } = this.host;
+    const { clock, config, hardLimitBytes, isLoading, keyspace, mustWait, setBacklogged } =
+      this.host;
     this.engine ??= new (onDemand(Search))({
       clock,
       keyspace,
       directives: config.values,
+      hardLimitBytes,
       isLoading,
       mustWait,
       setBacklogged,

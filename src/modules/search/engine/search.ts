@@ -16,7 +16,7 @@
  * (`Request.isCurrent`), matches the new version if needed, and reads the row, all without yielding.
  *
  * The queue is bounded (../indexing/backlog.ts). While it is full, the server calls `reduceBacklog` before
- * each write.
+ * each write. It does the same while writers are too far ahead of a scan (../indexing/scan-pace.ts).
  *
  * The index itself is described in ../indexing/search-index.ts.
  *
@@ -41,6 +41,7 @@ import { ReplyError } from '../../../resp/reply-error.js';
 import { type Cursor, Cursors, type ShardCursor } from '../aggregate/cursors.js';
 import { Backlog } from '../indexing/backlog.js';
 import type { IndexDirectives } from '../indexing/fields.js';
+import { ScanPace } from '../indexing/scan-pace.js';
 import { SearchIndex } from '../indexing/search-index.js';
 import { entryOf, hasExpiredFields } from '../indexing/source.js';
 import { checkLimit } from '../limits.js';
@@ -65,6 +66,8 @@ export interface SearchParts {
   mustWait(): boolean;
   isLoading(): boolean;
   setBacklogged(isFull: boolean): void;
+  /** See `ModuleHost.hardLimitBytes`. */
+  hardLimitBytes(): number;
   /** Whether the cluster takes over a TEMPORARY index that has expired here. Other shards may still use it. */
   expiresInCluster(name: string): boolean;
   /** Propagates the drop of an expired TEMPORARY index to the AOF and the replicas. */
@@ -83,7 +86,7 @@ interface DisabledIndex {
 const EXPIRED_AT_ONCE = 1000;
 /**
  * A writer at full speed also advances the scan that completes an AOF's load, or the keyspace could outgrow it. Other
- * scans do not slow writers, because a replica would then fall behind after each full sync.
+ * scans slow writers only for lack of memory, because a replica would fall behind after each full sync.
  */
 const SCAN_STEPS_PER_KEY = 4;
 
@@ -107,6 +110,7 @@ export class Search implements KeyspaceObserver {
   /** The queued keys that have been deleted, whether or not they exist again. */
   private deleted = new SpreadMap<true>();
   private readonly backlog: Backlog;
+  private readonly pace: ScanPace;
   private lastOrder = 0;
   /** The number of keys that have left the queue. */
   private taken = 0;
@@ -120,6 +124,12 @@ export class Search implements KeyspaceObserver {
 
   constructor(private readonly parts: SearchParts) {
     this.backlog = new Backlog(this.noted, parts.keyspace.meter);
+    this.pace = new ScanPace({
+      meter: parts.keyspace.meter,
+      unfinished: this.unfinished,
+      keyCount: () => this.db.size,
+      hardLimitBytes: parts.hardLimitBytes,
+    });
   }
 
   get db(): Database {
@@ -177,6 +187,7 @@ export class Search implements KeyspaceObserver {
     index.scan = { cursor: 0, seen: 0, keys, isForAof: false };
     index.skippedOrder = keys && this.lastOrder;
     this.unfinished.add(index);
+    this.pace.forgetEstimate();
     this.schedule();
   }
 
@@ -206,7 +217,8 @@ export class Search implements KeyspaceObserver {
     this.accountedBytes = bytes;
     this.accountedMicros = this.parts.clock.micros();
     this.backlog.takeGrowth();
-    this.parts.setBacklogged(this.backlog.isFull);
+    this.pace.forgetEstimate();
+    this.parts.setBacklogged(this.backlog.isFull || this.pace.isBehind);
     if (this.isEmpty) keyspace.removeObserver(this);
     else keyspace.addObserver(this);
   }
@@ -220,7 +232,7 @@ export class Search implements KeyspaceObserver {
     this.accountIndexing();
   }
 
-  /** Indexes queued keys until the backlog is within its limits, or the time is over. */
+  /** Indexes queued keys until the backlog is within its limits, and scans what writers owe. */
   reduceBacklog(micros: number): void {
     const { clock, isLoading } = this.parts;
     const end = clock.micros() + micros;
@@ -228,6 +240,11 @@ export class Search implements KeyspaceObserver {
     while (this.backlog.isFull && this.indexNoted()) {
       for (const index of scanning)
         for (let i = 0; i < SCAN_STEPS_PER_KEY; i++) this.scanSome(index);
+      if (clock.micros() > end) break;
+    }
+    while (this.pace.isBehind) {
+      // In turn, so that each index soon has a sample for the estimate.
+      for (const index of this.unfinished) this.scanSome(index);
       if (clock.micros() > end) break;
     }
     this.accountIndexing();
@@ -317,6 +334,8 @@ export class Search implements KeyspaceObserver {
   keyChanged(db: Database, bytes: Uint8Array, by: 'command' | 'server'): void {
     const { backlog } = this;
     const grownBytes = backlog.takeGrowth();
+    this.pace.noteWrite(grownBytes);
+    if (this.pace.isBehind) this.parts.setBacklogged(true);
     if (db.index !== 0) return;
     const key = textAt(bytes, 0, bytes.length);
     const indexes = this.byPrefix.itemsFor(key);
@@ -401,6 +420,7 @@ export class Search implements KeyspaceObserver {
     if (index === undefined) return;
     for (const prefix of index.definition.prefixes) this.byPrefix.delete(prefix, index);
     this.unfinished.delete(index);
+    this.pace.forgetEstimate();
     this.indexBytes -= index.accountedBytes;
   }
 
@@ -499,7 +519,11 @@ export class Search implements KeyspaceObserver {
     }
     scan.seen += keys.length;
     for (const key of keys) if (index.covers(key)) this.update(key, ++this.lastOrder, [index]);
-    if (scan.keys ? scan.seen === scan.keys.length : scan.cursor === 0) index.scan = undefined;
+    this.pace.noteScanned(keys.length);
+    if (scan.keys ? scan.seen === scan.keys.length : scan.cursor === 0) {
+      index.scan = undefined;
+      this.pace.forgetEstimate();
+    }
     return true;
   }
 
