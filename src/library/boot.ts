@@ -16,6 +16,7 @@ import type { ConfigFiles } from '../server/config/host.js';
 import type { LogOptions } from '../server/log/log.js';
 import { lowerAscii } from '../text/ascii-case.js';
 import { HttpPort } from '../web/http-port.js';
+import { checkFsync } from './fsync-check.js';
 
 export interface Settings extends FileExtras {
   readonly config: Config;
@@ -68,6 +69,7 @@ export async function boot(
   hooks: BootHooks,
 ): Promise<boolean> {
   const { hasFiles = true, isSentinel, keepsProcess = true, log } = options;
+  if (hasFiles) checkFsync(config, isSentinel);
   config.onChange(['loglevel'], (now) => void log.setLevel(now.loglevel));
   config.onChange(['log-format'], (now) => void log.setFormat(now['log-format']));
   const onStopped = (exitCode: number) => {

@@ -9,6 +9,7 @@ import { chmodSync, unlinkSync } from 'node:fs';
 import { type AddressInfo, createServer, isIPv4, type Server, type Socket } from 'node:net';
 import { LogThrottle } from '../../platform/log-throttle.js';
 import { onDemand } from '../../platform/on-demand.js';
+import { expectNetworkAccess } from '../../platform/permissions.js';
 import { keepAccepting, type TcpHandle, takeHandles } from '../../platform/socket-handles.js';
 import { setImmediate } from '../../platform/timers.js';
 import { systemErrorText } from '../../text/system-error.js';
@@ -207,6 +208,7 @@ function newServer({ keepsProcess, kind, onSocket }: AcceptOptions): Server {
 
 /** Listens on a TCP address. On every system, it fails if another listener's address overlaps. */
 export async function listenTcp(server: Server, log: Log, options: TcpAddress): Promise<void> {
+  expectNetworkAccess();
   if (process.platform !== 'linux' && options.port !== 0) await onDemand(assertNoConflict)(options);
   await listen(server, log, options);
 }
