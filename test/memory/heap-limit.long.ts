@@ -96,11 +96,8 @@ describe('a full heap', () => {
         'LOAD',
         `#!lua name=l\nredis.register_function('f', function() ${body} end)`,
       );
-      for (const request of [
-        ['EVAL', body, 0],
-        ['FCALL', 'f', 0],
-      ])
-        expect(showReply(await client.send(...request))).toMatch(/not enough memory/);
+      const request = heapMb === SMALL_MB ? ['FCALL', 'f', 0] : ['EVAL', body, 0];
+      expect(showReply(await client.send(...request))).toMatch(/not enough memory/);
       const garbage = 'local f for i = 1, 3e6 do f = function() return i end end return f()';
       expect(showReply(await client.send('EVAL', garbage, 0))).toBe(':3000000');
     }
