@@ -11,7 +11,7 @@ export const UNCHECKED_BYTES = 1024 * 1024;
 let reservedBytes = 0;
 
 /** When the heap can take this many bytes. `later` means that reservations are in the way. */
-export function roomFor(bytes: number): 'now' | 'later' | 'never' {
+export function whenFits(bytes: number): 'now' | 'later' | 'never' {
   if (bytes <= UNCHECKED_BYTES) return 'now';
   const spareBytes = HeapMark.Exhausted * processHeap.limitBytes - bytes;
   const fits = () => processHeap.usedBytes + reservedBytes <= spareBytes;
@@ -29,7 +29,7 @@ export class HeapRoom {
   /** @returns false if the heap has no room; nothing is added then */
   add(bytes: number): boolean {
     const wanted = this.uncheckedBytes + bytes;
-    if (roomFor(wanted) !== 'now') return false;
+    if (whenFits(wanted) !== 'now') return false;
     this.uncheckedBytes = wanted <= UNCHECKED_BYTES ? wanted : 0;
     this.bytes += wanted - this.uncheckedBytes;
     reservedBytes += wanted - this.uncheckedBytes;

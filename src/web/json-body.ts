@@ -9,7 +9,7 @@ import { isAscii } from 'node:buffer';
 import type { ServerResponse } from 'node:http';
 import { finished } from 'node:stream';
 import { processHeap } from '../platform/heap-gauge.js';
-import { HeapRoom, roomFor, UNCHECKED_BYTES } from '../platform/heap-room.js';
+import { HeapRoom, UNCHECKED_BYTES, whenFits } from '../platform/heap-room.js';
 import { HttpError, readBody, type Unchecked } from './http.js';
 
 /** The measured peak for an argument with a short reply, and what a command adds to that. */
@@ -47,9 +47,9 @@ export function parseCommands(response: ServerResponse, body: Buffer): unknown {
 
 /** @throws HttpError 413 if the heap cannot take `bytes`, or 503 beside other large requests */
 export function expectRoom(bytes: number): void {
-  const room = roomFor(bytes);
-  if (room === 'now') return;
-  if (room === 'later')
+  const when = whenFits(bytes);
+  if (when === 'now') return;
+  if (when === 'later')
     throw new HttpError(503, 'Other large requests are using the heap.', { 'Retry-After': '1' });
   throw new HttpError(413, "The request is too large for the server's free heap. Split it up.");
 }
@@ -60,9 +60,9 @@ function reserveRoom(response: ServerResponse, body: Buffer, valueBytes: number)
   const bytes = expandedBytes(body.toString('latin1'), valueBytes);
   // The text and its parsed strings are needed only briefly. Beyond ASCII they may be UTF-16.
   expectRoom(bytes + (isAscii(body) ? 2 : 4) * body.length);
-  const room = new HeapRoom();
-  room.add(bytes);
-  finished(response, () => room.release());
+  const reserved = new HeapRoom();
+  reserved.add(bytes);
+  finished(response, () => reserved.release());
 }
 
 /** Stops counting at the size of the heap. The text need not be valid JSON. */

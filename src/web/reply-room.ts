@@ -3,7 +3,7 @@
  * are formatted. Their number has been checked while they were parsed (server/network/link.ts).
  */
 import { constants } from 'node:buffer';
-import { roomFor } from '../platform/heap-room.js';
+import { whenFits } from '../platform/heap-room.js';
 import { TOO_LARGE, type TypedReply } from '../resp/reply-tagger.js';
 import { HttpError } from './http.js';
 
@@ -19,7 +19,7 @@ export function expectRoomForText(replies: readonly TypedReply[]): void {
   const size = { length: 0, isWide: false };
   for (const reply of replies) measure(reply, size);
   const bytes = COPIES * size.length * (size.isWide ? 2 : 1);
-  if (size.length > constants.MAX_STRING_LENGTH || roomFor(bytes) !== 'now')
+  if (size.length > constants.MAX_STRING_LENGTH || whenFits(bytes) !== 'now')
     throw new HttpError(400, String(TOO_LARGE.bytes));
 }
 

@@ -40,20 +40,20 @@ export class Link {
     reject(error: Error): void;
   }>();
   /** For the replies of a pipeline, which its sender may keep until it has the last one. */
-  private readonly room = new HeapRoom();
+  private readonly reserved = new HeapRoom();
   /** The reason that the link closed, with the code CLOSED. */
   private end: CommandError | undefined = undefined;
 
   /** @param stream connected or connecting */
   constructor(stream: Duplex) {
-    const tagger = new ReplyTagger((elements) => this.room.add(elements * ELEMENT_BYTES));
+    const tagger = new ReplyTagger((elements) => this.reserved.add(elements * ELEMENT_BYTES));
     this.client = new RespClient(() => stream, {
       convert: (bytes) => tagger.tag(bytes),
       onReply: (tagged) => {
         const reply = typedReply(tagged);
         const asker = reply.type === 'push' ? undefined : this.waiting.shift();
         (asker?.resolve ?? this.onMessage)(reply);
-        if (this.waiting.isEmpty()) this.room.release();
+        if (this.waiting.isEmpty()) this.reserved.release();
       },
       onClose: (error) => this.close(error?.message || error?.code),
     });
@@ -91,7 +91,7 @@ export class Link {
     if (this.end !== undefined) return;
     this.end = new CommandError(`CLOSED ${reason}`);
     this.client.close();
-    this.room.release();
+    this.reserved.release();
     for (const { reject } of this.waiting.toArray()) reject(this.end);
     this.waiting.clear();
     this.onClose(this.end);
