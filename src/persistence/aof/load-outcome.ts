@@ -105,7 +105,7 @@ export function judgeDamage(
         "<filename.manifest>, or set 'aof-load-corrupt-tail-max-size' to that number.",
     );
   }
-  ways.push(`Accept the file as it is: delete ${name}${SUMS_SUFFIX}, or set 'aof-checksum' to no.`);
+  ways.push(`Accept the file as it is, as after your own edit: delete ${name}${SUMS_SUFFIX}.`);
   const list = ways.map((way, i) => `${i + 1}) ${way}`).join(' ');
   return failed(`${damageText(name, damage)} You can: ${list}`);
 }

@@ -9,6 +9,8 @@
  * - It has a run of zeros that begins and ends exactly at sector boundaries.
  * - Later bytes match in place, and occur nowhere else in the file. Repeated bytes match by chance.
  *
+ * verifier.ts adds one more case: the file has exactly its recorded size.
+ *
  * Behind a cut, verification resumes where such unique bytes match at their distance from the end.
  */
 import { basename } from 'node:path';

@@ -125,7 +125,9 @@ export class FileVerifier {
         ? { kind: 'damage', from: size, to: sizeWithZeros }
         : { kind: 'edit', from: verified, to: size });
     this.pending = undefined;
-    if (found.kind === 'damage') this.damage = found;
+    // A copy, a restore or another server would hardly leave exactly the recorded size.
+    const hasRecordedSize = size === pending.size && sizeWithZeros === size;
+    if (found.kind === 'damage' || hasRecordedSize) this.damage = { ...found, kind: 'damage' };
     else this.edit = found;
   }
 }

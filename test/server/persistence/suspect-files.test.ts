@@ -1,5 +1,8 @@
 // @slow
-/** An AOF that has the size of its checksums but other bytes is reported until a rewrite. */
+/**
+ * An AOF with other bytes than its checksums, where no damage is proven. With exactly its recorded size it
+ * is refused. A longer one is reported until a rewrite.
+ */
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -11,7 +14,7 @@ import { spawnSync } from '../../support/run-sync.js';
 const opened = new Opened();
 
 /** @returns a stopped server's files, in which one byte of a value has two wrong bits */
-async function damaged() {
+async function damaged(appended = '*1\r\n$4\r\nPING\r\n') {
   const dir = opened.folder();
   const file = (name: string) => join(dir, 'appendonlydir', `appendonly.aof.${name}`);
   async function start(options = {}) {
@@ -25,7 +28,7 @@ async function damaged() {
   server.call('SET', 'key', 'value');
   await server.close();
   const incr = file('1.incr.aof');
-  writeFileSync(incr, readFileSync(incr, 'latin1').replace('value', 'valuf'), 'latin1');
+  writeFileSync(incr, readFileSync(incr, 'latin1').replace('value', 'valuf') + appended, 'latin1');
   const check = (...options: string[]) =>
     spawnSync(process.execPath, [distFile('check-aof.js'), ...options, file('manifest')], {
       encoding: 'utf8',
@@ -33,6 +36,24 @@ async function damaged() {
     });
   return { check, incr, start };
 }
+
+test('a file of the recorded size is refused, until its checksums are deleted', async () => {
+  const { check, incr, start } = await damaged('');
+  const bytes = readFileSync(incr);
+  await expect(start()).rejects.toThrow(/is damaged.*delete appendonly.aof.1.incr.aof.sums/);
+  expect([check().status, readFileSync(incr)]).toEqual([1, bytes]);
+  rmSync(`${incr}.sums`);
+  expect((await start()).server.call('GET', 'key')).toBe('valuf');
+});
+
+test.each([
+  ['shorter', '$4\r\nvale'],
+  ['longer', '$6\r\nvalues'],
+])('a %s file may be a restore, and loads', async (_, value) => {
+  const { incr, start } = await damaged('');
+  writeFileSync(incr, readFileSync(incr, 'latin1').replace('$5\r\nvaluf', value), 'latin1');
+  expect((await start()).server.call('GET', 'key')).toBe(value.slice(4));
+});
 
 test('respd-check-aof fails, and cuts nothing', async () => {
   const { check, incr } = await damaged();
