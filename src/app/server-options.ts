@@ -54,6 +54,11 @@ export interface ServerOptions {
   outputBudgetBytes?: number;
   /** Whether the server has V8's heap to itself, as the program does and a library does not. */
   ownsHeap?: boolean;
+  /**
+   * Whether writes that reach no AOF are an error, as in the program. A test may delete the directory of
+   * a library's server that it has not closed.
+   */
+  refusesUnloggedWrites?: boolean;
   /** By default that of the process. For tests. */
   heapGauge?: HeapGauge;
   /** Path of the program, for INFO. */

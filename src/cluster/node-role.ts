@@ -156,6 +156,10 @@ export class NodeRole implements ServerFacts {
     return this.parts.replication.guard.isLeftBehind;
   }
 
+  get lacksAof(): boolean {
+    return this.parts.replication.lacksAof;
+  }
+
   get isMasterYielding(): boolean {
     return this.parts.replication.guard.isMasterYielding;
   }

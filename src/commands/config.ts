@@ -148,6 +148,7 @@ const rewrite: CommandSpec = {
       log.warning(`CONFIG REWRITE failed: ${failure.reason}`);
       throw new ReplyError(`ERR Rewriting config file: ${failure.reason}`);
     }
+    server.persistence.configRewritten();
     log.notice('CONFIG REWRITE executed with success.');
     reply.ok();
   },

@@ -100,6 +100,11 @@ export interface Disk {
   readLater?(fd: number, buf: Uint8Array, done: (error: unknown, count: number) => void): void;
   /** The device and inode of a path or an open file; undefined if there is none. */
   fileId?(file: number | string): string | undefined;
+  /**
+   * A file's size and time of modification, which a chown, a new link and `cp -a` leave as they are.
+   * @returns an empty string if there is no file
+   */
+  stampOf?(path: string): string;
   /** Where a path leads now, if its directory has been moved. For paths that go to another process. */
   locate?(path: string): string;
   /** Removes a directory if it is empty. Never throws. */
@@ -171,6 +176,7 @@ export function diskWith(appending: Appending): Disk {
     readLater: (fd, buf, done) => read(fd, buf, 0, buf.length, 0, done),
     removeIfEmpty,
     fileId,
+    stampOf,
     close: closeFile,
     rename: renameFile,
     syncFolder,
@@ -186,6 +192,11 @@ function removeIfEmpty(path: string): void {
   } catch {
     // It is in use.
   }
+}
+
+function stampOf(path: string): string {
+  const stats = statSync(path, { bigint: true, throwIfNoEntry: false });
+  return stats?.isFile() ? `${stats.size}@${stats.mtimeMs}` : '';
 }
 
 function idOf({ dev, ino }: BigIntStats): string {

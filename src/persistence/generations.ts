@@ -10,20 +10,11 @@
  * A hard link changes when someone copies a backup over the original, but a copy blocks the server.
  * So only small files are copied, if the disk has room.
  */
-import {
-  constants,
-  copyFileSync,
-  linkSync,
-  lstatSync,
-  mkdirSync,
-  realpathSync,
-  rmSync,
-  statfsSync,
-  statSync,
-} from 'node:fs';
+import { lstatSync, mkdirSync, realpathSync, rmSync, statfsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { orNone } from '../platform/or-none.js';
 import type { Disk } from './disk.js';
+import { copyFile, tryLink } from './file-copy.js';
 import { withoutOthers } from './new-file.js';
 
 const GENERATIONS_MAX = 4;
@@ -78,7 +69,7 @@ export class Generations {
         // After a lazy unmount, `dir` leads through /proc, and has no real path.
         const from = lstatSync(named).isSymbolicLink() ? realpathSync(named) : named;
         const isCheap = hasRoom && statSync(from).size <= COPIED_MAX_BYTES;
-        if (needsCopy || isCheap || !tryLink(from, to)) this.copy(from, to);
+        if (needsCopy || isCheap || !tryLink(from, to)) copyFile(disk, from, to);
       }
       for (const name of subfolders) disk.syncFolder(join(temporary, name));
       disk.rename(temporary, generation);
@@ -128,20 +119,6 @@ export class Generations {
     return space === undefined || bytes <= COPIED_SHARE_MAX * space.bavail * space.bsize;
   }
 
-  private copy(from: string, to: string): void {
-    const { disk } = this;
-    // This gives it the original's owner. Some systems replace the file, so it is opened again below.
-    disk.close(disk.open(to, 'fresh', from));
-    copyFileSync(from, to, constants.COPYFILE_FICLONE);
-    // The copy may be read-only, but Windows fsyncs only a file that is open for writing.
-    const fd = disk.open(to, process.platform === 'win32' ? 'repair' : 'read');
-    try {
-      disk.sync(fd);
-    } finally {
-      disk.close(fd);
-    }
-  }
-
   private remove(generation: string): void {
     this.disk.rename(generation, this.temporary);
     this.disk.syncFolder(this.folder);
@@ -150,16 +127,6 @@ export class Generations {
 
   private removeTemporary(): void {
     rmSync(this.temporary, { force: true, recursive: true });
-  }
-}
-
-function tryLink(from: string, to: string): boolean {
-  try {
-    linkSync(from, to);
-    return true;
-  } catch {
-    // The file is on another file system, or on one without hard links.
-    return false;
   }
 }
 

@@ -166,6 +166,7 @@ export class Replication implements ReplicationApi, ServerPart {
     this.guard = new DataGuard({
       ...parts,
       applier,
+      beforeSync: parts.persistence.beforeSync,
       lostData: this.lostData,
       hasKeys: () => parts.keyspace.databases.some((db) => db.hasLiveKey(parts.clock.now())),
       isElectable: () => this.link.identity?.canReplace() === true,
@@ -349,6 +350,11 @@ export class Replication implements ReplicationApi, ServerPart {
     return verdict;
   }
 
+  /** Whether no file gets this server's writes, although its AOF is on. It loses ties in a promotion. */
+  get lacksAof(): boolean {
+    return this.parts.persistence.appendOnly.supervisor.whyMissing !== undefined;
+  }
+
   /** Defined for a member of a synchronous group. */
   get member(): Member | undefined {
     return this.membership.member;
@@ -462,6 +468,8 @@ export class Replication implements ReplicationApi, ServerPart {
 
   /** Starts to produce the stream. A member of a synchronous group does that when it has a term. */
   private promote(): void {
+    if (this.isPassive && this.applier.position === undefined && !this.hasKeys)
+      this.lostData.promotedEmpty();
     this.role.lead();
     this.parts.onRole();
     // Resume the AOF in case a failed full sync has left it suspended.

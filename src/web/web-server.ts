@@ -186,7 +186,7 @@ export class WebServer {
 function healthOf({ lifecycle, loading, persistence }: Server): string {
   if (lifecycle.isShutdownPending) return 'shutting down';
   if (loading.isActive) return 'loading';
-  return persistence.diskErrors.refusal ?? 'ok';
+  return persistence.diskErrors.fault ?? 'ok';
 }
 
 function isRead({ method }: IncomingMessage): boolean {

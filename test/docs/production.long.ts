@@ -44,6 +44,8 @@ async function expectReplication(master, replica, value: string) {
 }
 
 test.each([
+  ['auto', 'yes'],
+  ['auto', 'no'],
   ['restarted', 'yes'],
   ['history', 'no'],
 ])(

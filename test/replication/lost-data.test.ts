@@ -361,6 +361,7 @@ describe("the manual's steps promote a replica that the master has left behind",
     const servers = hosts.slice(0, 3).map((host) => new DataServer(network, host, false));
     const [master, keeper, other] = servers;
     for (const server of [master, keeper]) Object.assign(server.directives, HISTORY);
+    Object.assign(other.directives, { 'replica-refuse-empty-master': false });
     for (const server of [keeper, other]) server.master = master.host;
     const sentinels = hosts.slice(3).map((host) => new SentinelServer(network, host, master.host));
     for (const server of [...servers, ...sentinels]) server.start();
@@ -389,11 +390,13 @@ test('the request has a version, and any damaged one is rejected', () => {
     changeAgeMs: 0,
     canBePromoted: true,
     isNew: false,
+    follows: false,
   };
   const text = formatCheck(check);
   expect(text).toBe(`1,${check.id},7,0,1,0`);
   expect(parseCheck(text)).toEqual(check);
-  expect(parseCheck(`2${text.slice(1)}`)).toBeUndefined();
+  expect(parseCheck(`2${text.slice(1)}`)).toEqual({ ...check, follows: true });
+  expect(parseCheck(`3${text.slice(1)}`)).toBeUndefined();
   for (let i = 0; i < text.length; i++)
     expect(parseCheck(text.slice(0, i) + text.slice(i + 1))).toBeUndefined();
 });

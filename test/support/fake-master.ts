@@ -74,10 +74,11 @@ export class FakeMaster {
     await settle();
   }
 
-  /** Answers the handshake up to PSYNC. */
+  /** Answers the handshake up to PSYNC, as Redis does. */
   async shakeHands(): Promise<void> {
     await this.accept();
     await this.say('+PONG\r\n', '+OK\r\n'.repeat(3));
+    if (this.last.received.includes('check-history')) await this.say('-ERR Unrecognized\r\n');
   }
 
   /** Writes each text, and lets the replica process it before the next. */

@@ -60,6 +60,7 @@ export const limitsSection: InfoSection = {
     out.add('maxclients_limit', Number.isFinite(most) ? most : 0);
     for (const [kind, bytes] of Object.entries(copies.measure()))
       out.add(`copies_${kind}_bytes`, bytes);
+    for (const [kind, bytes] of copies.measureSide()) out.add(`side_copy_${kind}_bytes`, bytes);
     for (const [name, events] of [
       ['dropped', stats.recentDrops],
       ['full_syncs', replication.counters.recentFullSyncs],

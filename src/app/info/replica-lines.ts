@@ -33,6 +33,7 @@ export function replicaLines(out: InfoLines, { clock, config, replication }: Inf
     out.add('master_sync_retry_in_seconds', Math.ceil(link.retryInMs / 1000));
   }
   if (guard.keepsData) out.add('replica_keeps_data', 1);
+  if (replication.lacksAof) out.add('replica_aof_missing', 1);
   // Sentinels never promote a replica whose link has long been down. An intact member's age does not matter.
   const ageMs = replication.member?.own.isIntact ? undefined : downMs;
   if (isUp) out.add('master_link_up_since_seconds', seconds(nowMs - link.upSinceMs));

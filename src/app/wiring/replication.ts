@@ -40,6 +40,7 @@ export function makeReplication(server: WiredServer, options: ServerOptions): Re
     panic: (message) => server.debug.crash({ kind: 'panic', message }),
     onRole: () => {
       server.modules.roleChanged();
+      server.persistence.diskErrors.update();
       options.onRole?.();
     },
   });

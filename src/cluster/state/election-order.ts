@@ -4,17 +4,22 @@ import type { ClusterView } from './view.js';
 
 /**
  * Number of replicas that go first: those with a greater offset, or an equal offset and a smaller
- * node ID. Redis: `clusterGetSlaveRank`.
+ * node ID. A replica whose AOF is missing loses all ties. Redis: `clusterGetSlaveRank`.
  */
 export function replicaRank({ facts, myself, shardMaster }: ClusterView): number {
   // Its offset is from an earlier history, so it waits for all that follow the master.
   let rank = facts.isLeftBehind ? shardMaster.replicas.size : 0;
+  let isTied = false;
   for (const other of shardMaster.replicas) {
     if (other === myself || other.is(NodeFlag.NoFailover)) continue;
     if (other.offset > facts.offset) rank++;
-    else if (other.offset === facts.offset && other.isWorking && other.id < myself.id) rank++;
+    else if (other.offset === facts.offset && other.isWorking) {
+      isTied = true;
+      if (other.id < myself.id || facts.lacksAof) rank++;
+    }
   }
-  return rank;
+  // The others do not know of its AOF, and may still leave a turn for it.
+  return isTied && facts.lacksAof ? rank + 1 : rank;
 }
 
 /**

@@ -72,6 +72,8 @@ export interface ServerFacts {
   readonly isMasterYielding?: boolean;
   /** Whether this replica keeps data that its master has lost, and the master continues without it. */
   readonly isLeftBehind?: boolean;
+  /** Whether no file gets this node's writes, although its AOF is on. */
+  readonly lacksAof?: boolean;
   /** Whether writes from the master wait for a running script. A promotion must wait too. */
   readonly isHeldByScript?: boolean;
   /** Monotonic time of the last data on the replication link; undefined if there was none. */

@@ -1,5 +1,7 @@
 /** Checks of RDB saves, the AOF and loading. */
+import { humanBytes } from '../../text/memory-units.js';
 import { COPY_KINDS, type OwnCopies, ownCopiesText } from '../../text/own-copies.js';
+import { SIDE_COPIES, SIDE_COPY_KINDS } from '../../text/side-copies.js';
 import { namesFullDisk } from '../../text/system-error.js';
 import { type Check, DAY_SECONDS, durationText, found, KEEP_SETTING, warningIf } from '../check.js';
 import type { Reading } from '../reading.js';
@@ -98,8 +100,14 @@ export const DISK: readonly Check[] = [
         yield found('warning', [message, cure], { state });
       } else if (state === 'missing') {
         const message =
-          "No write is being logged, because the AOF's first base file could not be written. A restart would load older data.";
-        const cure = `${REPAIR} The server then writes the AOF by itself. Until then, do not restart it, and do not fail over to it. Sentinels leave it alone only with a replica-priority of 0, which you must set back afterwards.`;
+          'No write is being logged, because the AOF could not be created, or its directory has been deleted. A restart would lose data.';
+        const cure = `${REPAIR} If that directory is gone, create it again. The server then writes the AOF by itself. Until then, do not restart it.`;
+        yield found('warning', [message, cure], { state });
+      } else if (state === 'moved') {
+        const message =
+          'The data directory has been moved. The AOF has all writes, but a restart would look for it at the old path.';
+        const cure =
+          'Move the directory back, or send `CONFIG REWRITE` to store its new path. If `dir` is given on the command line, change it there.';
         yield found('warning', [message, cure], { state });
       } else if (state !== 'ok')
         yield found('warning', [`The AOF is ${state}.`, REPAIR], { state });
@@ -120,9 +128,7 @@ export const DISK: readonly Check[] = [
       if (!cannotWrite(node) || node.limit('copies_kept_bytes') === undefined) return;
       const sizes = COPY_KINDS.map((kind) => [kind, Number(node.limit(`copies_${kind}_bytes`))]);
       const copies = Object.fromEntries(sizes) as OwnCopies;
-      const name = (directive: string) =>
-        (node.has('CONFIG GET') ? node.config(directive) : undefined) ?? `<${directive}>`;
-      const text = ownCopiesText(copies, name);
+      const text = ownCopiesText(copies, (directive) => placeOf(node, directive));
       if (text === undefined) return;
       const [size, ways] = text;
       yield found(
@@ -132,7 +138,28 @@ export const DISK: readonly Check[] = [
       );
     },
   },
+  {
+    id: 'side-copy',
+    on: 'server',
+    *find(node) {
+      for (const kind of SIDE_COPY_KINDS) {
+        const size = node.limit(`side_copy_${kind}_bytes`);
+        if (size === undefined) continue;
+        const { holds, of, suffix } = SIDE_COPIES[kind];
+        const [name, bytes] = [placeOf(node, of) + suffix, Number(size)];
+        const message = `${name} (${humanBytes(bytes)}) in ${placeOf(node, 'dir')} keeps ${holds}.`;
+        const cure =
+          'If data is missing, move the copy to another disk, and restore it as the manual describes under "Side copies". Otherwise delete it.';
+        yield found('notice', [message, cure], { name, bytes });
+      }
+    },
+  },
 ];
+
+/** The value of a directive that names a file or directory, or else a placeholder. */
+function placeOf(node: Reading, directive: string): string {
+  return (node.has('CONFIG GET') ? node.config(directive) : undefined) ?? `<${directive}>`;
+}
 
 /** Whether a save, the AOF or a full sync has failed in a way that a full disk can cause. */
 function cannotWrite(node: Reading): boolean {

@@ -105,6 +105,11 @@ export const REPLICATION: readonly Check[] = [
         ? "To keep this replica's data instead, send it `CLUSTER FAILOVER FORCE`."
         : `To keep this replica's data instead, first remove the master from any Sentinels, as the manual describes. Then send one such replica \`REPLICAOF NO ONE\`. ${FOLLOW_NEW_MASTER} Then let those Sentinels monitor the promoted replica.`;
       const guard = node.has('CONFIG GET') ? node.config(GUARD) : 'PRESENT-VALUE';
+      if (guard === 'auto')
+        return yield found('critical', [
+          'This replica does not sync, because its master has restarted without data.',
+          'Wait for the failover, which keeps that data.',
+        ]);
       yield found('critical', [
         'This replica does not sync, because its master has restarted with less data.',
         `If you have restored the master on purpose, send this replica \`CONFIG SET ${GUARD} no\`, which discards its data. When its INFO shows master_link_status:up, send it \`CONFIG SET ${GUARD} ${guard}\`, so that it is protected again. ${keep}`,
@@ -269,7 +274,11 @@ export function* sameHost(
 function isGuarded(master: Reading, all: readonly Reading[]): boolean {
   const history = master.text('master_replid');
   const replicas = all.filter((node) => node !== master && node.text('master_replid') === history);
+  // With `auto`, only a failover keeps the data of a replica that saves nothing.
+  const promotes =
+    master.isInCluster || all.some((node) => node.role === 'sentinel' && node.isRespd);
+  const useless = promotes ? ['no'] : ['no', 'auto'];
   return (replicas.length > 0 ? replicas : [master]).some(
-    (node) => (node.config(GUARD) ?? 'no') !== 'no',
+    (node) => !useless.includes(node.config(GUARD) ?? 'no'),
   );
 }

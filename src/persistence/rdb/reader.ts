@@ -56,6 +56,8 @@ export interface RdbReaderOptions {
   readonly isDeep?: boolean;
   /** Whether access clocks hold LFU counters rather than LRU times. */
   readonly countsUses?: boolean;
+  /** The file announces how many keys a database has. */
+  onKeyCount?(db: number, keys: number): void;
   /** Called for each AUX field. */
   onAux?(name: string, value: string): void;
   /** Called for each skipped empty collection. */
@@ -185,6 +187,7 @@ export class RdbReader extends RdbWalker {
 
   /** Presizes the database, but not beyond the number of keys that the file can hold. */
   protected override onKeyCount(keys: number): void {
+    this.options.onKeyCount?.(this.db.index, keys);
     const most = Math.min(this.input.remaining / KEY_BYTES, 1 << 24);
     if (keys > 0) this.db.dict.expand(Math.min(keys, most) + this.db.size);
   }

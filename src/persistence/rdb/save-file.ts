@@ -9,10 +9,11 @@ import { basename, dirname } from 'node:path';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { sleepSync } from '../../platform/sleep.js';
 import type { Disk } from '../disk.js';
-import type { SaveStep } from '../snapshot/frames.js';
+import type { SaveJob, SaveStep } from '../snapshot/frames.js';
 import { RdbFormat, type RdbFormatSettings } from '../snapshot/rdb-format.js';
 import { SaveWorker } from '../snapshot/save-worker.js';
 import { ChunkWriter } from './chunk-writer.js';
+import type { Replacement } from './replace-file.js';
 
 const CHUNK_BYTES = 256 * 1024;
 
@@ -49,8 +50,8 @@ export function saveRdbFile(
   path: string,
   keyspace: Keyspace,
   settings: SaveSettings,
-  like?: string,
-): void {
+  { like, ownStamp }: Pick<SaveJob, 'like' | 'ownStamp'> = {},
+): Replacement | undefined {
   const { compresses, sums, syncs } = settings;
   const format = new RdbFormat(settings);
   const { hasChecksum, headerBytes } = format;
@@ -60,6 +61,7 @@ export function saveRdbFile(
       temporary: ['temp-', '.rdb'],
       name: basename(path),
       like,
+      ownStamp,
       compresses,
       sums,
       syncs,
@@ -73,6 +75,7 @@ export function saveRdbFile(
   walk(keyspace, format, worker, settings);
   const answer = worker.finish(format.header());
   if (!('bytes' in answer)) throw new SaveError(answer.step, answer.why, worker.temporaryName);
+  return answer.replacement;
 }
 
 function walk(

@@ -13,6 +13,8 @@
  * exits. If the pipe closes before `End`, the worker deletes its file.
  */
 import type { DigestData } from '../aof/file-digest.js';
+import type { Replacement } from '../rdb/replace-file.js';
+
 export const READY = 'ready';
 
 export const FrameKind = { Job: 1, Data: 2, End: 3 } as const;
@@ -35,6 +37,8 @@ export interface SaveJob {
   readonly name?: string;
   /** A file whose permissions the new file inherits. Defaults to the file that it replaces. */
   readonly like?: string;
+  /** See `replaceRdbFile`. */
+  readonly ownStamp?: string;
   /** `rdbcompression` */
   readonly compresses: boolean;
   /** `rdbchecksum` */
@@ -54,6 +58,6 @@ export interface SaveJob {
 export type SaveStep = 'open' | 'write' | 'fsync' | 'close' | 'rename' | 'directory';
 
 export type SaveAnswer =
-  | { readonly bytes: number; readonly digest?: DigestData }
+  | { readonly bytes: number; readonly digest?: DigestData; readonly replacement?: Replacement }
   /** `why` is the system error text. */
   | { readonly step: SaveStep; readonly why: string };

@@ -15,6 +15,7 @@ import { FileDigest } from '../aof/file-digest.js';
 import { CRC64_BYTES, Crc64 } from '../crc64.js';
 import type { Disk } from '../disk.js';
 import { ChunkWriter } from '../rdb/chunk-writer.js';
+import { type Replacement, replaceRdbFile } from '../rdb/replace-file.js';
 import type { SaveAnswer, SaveJob, SaveStep } from './frames.js';
 import { headBytes, readHead } from './string-head.js';
 
@@ -81,13 +82,22 @@ export class SaveWorker {
       this.fd = -1;
       disk.close(fd);
     });
-    const { digests, directory, name } = this.job;
+    const { digests, directory, name, ownStamp } = this.job;
+    let replacement: Replacement | undefined;
     const digest = digests ? FileDigest.ofFile(disk, this.path) : undefined;
     if (name !== undefined) {
-      this.attempt('rename', () => disk.rename(this.path, join(directory, name)));
+      this.attempt('rename', () => {
+        replacement = replaceRdbFile(disk, this.path, join(directory, name), ownStamp);
+      });
       this.attempt('directory', () => disk.syncFolder(directory));
     }
-    return this.failure ?? { bytes: this.position, ...(digest && { digest }) };
+    return (
+      this.failure ?? {
+        bytes: this.position,
+        ...(digest && { digest }),
+        ...(replacement && { replacement }),
+      }
+    );
   }
 
   /** Closes and deletes the temporary file. */

@@ -1,5 +1,5 @@
 /**
- * The master's side of `replica-refuse-empty-master restarted` and `history`. It has lost a replica's data if
+ * The master's side of `replica-refuse-empty-master`. It has lost a replica's data if
  * that data is not from this process, and one of these holds:
  *
  * - It started without keys, and without an AOF or a replication ID that would explain that.
@@ -7,6 +7,10 @@
  * - Its RDB file is older than that write.
  *
  * With `restarted`, the replica names no write, so only the first case applies.
+ *
+ * With `auto`, the verdict LOST costs the replica only a save. So it is also the answer for any RDB file
+ * that does not prove the opposite, and from a master that was promoted before it had ever synced. It is not
+ * the answer for an AOF, whose last second any power failure takes. Only the first case leads to a failover.
  *
  * A server that a failover has sent here may rightly have other writes. For it, only the first case
  * counts, and only until some replica has synced.
@@ -21,12 +25,26 @@ import type { Config } from '../../server/api/config.js';
 import type { Log } from '../../server/api/log.js';
 import { ipOf } from '../../server/clients/peers.js';
 import type { History } from '../history.js';
-import { checksHistory, type HistoryCheck, parseCheck, type Verdict } from '../history-check.js';
+import {
+  followsAnyway,
+  type HistoryCheck,
+  parseCheck,
+  staysDetached,
+  type Verdict,
+} from '../history-check.js';
 import type { Restart } from '../restart.js';
 import type { Replicas } from './replicas.js';
 
 /** An RDB file has its time in whole seconds, and a replica samples the time of a write. */
 const FILE_TIME_STEP_MS = 2000;
+
+const YIELDS = 'Writes are refused until a failover, for at most repl-timeout.';
+const IS_FOLLOWED =
+  'That replica will sync anyway. Its server log says where it has saved its data.';
+const IS_REFUSED =
+  'If you have restored it on purpose, set replica-refuse-empty-master to no on that ' +
+  'replica until it has synced, and then set it back. Otherwise follow "Promoting the ' +
+  'replica" in docs/replication.md.';
 
 export interface LostDataParts {
   readonly clock: Clock;
@@ -42,6 +60,8 @@ export class LostData {
   isBlank = false;
   /** Undefined once the server has been a replica: its data then no longer comes from its start. */
   private start: { readonly atMs: number; readonly isEmpty: boolean } | undefined = undefined;
+  /** Whether it was promoted without any data. */
+  private isEmptySuccessor = false;
   /** The addresses of the replicas to which it yields. */
   private readonly successors = new Set<string>();
   private readonly throttle = new LogThrottle(() => this.parts.clock.monotonicNow());
@@ -63,11 +83,19 @@ export class LostData {
   /** The server has become a replica. */
   end(): void {
     this.start = undefined;
+    this.isEmptySuccessor = false;
+  }
+
+  /** The server is being promoted, and has neither keys nor a position. */
+  promotedEmpty(): void {
+    this.isEmptySuccessor = true;
   }
 
   /** Whether a replica has data that this master lacks, or none has been able to say so yet. */
   get mayLackData(): boolean {
-    return this.isYielding || (checksHistory(this.parts.config) && this.isBlank);
+    const { config } = this.parts;
+    const mayBeReplaced = staysDetached(config) || (followsAnyway(config) && this.mayYield);
+    return this.isYielding || (this.isBlank && mayBeReplaced);
   }
 
   get isYielding(): boolean {
@@ -82,32 +110,33 @@ export class LostData {
   /** REPLCONF check-history */
   check(client: ClientApi, text: string): Verdict {
     const check = parseCheck(text);
-    const verdict = check === undefined ? 'UNKNOWN' : this.judge(check);
+    if (check === undefined) return 'UNKNOWN';
+    const verdict = this.judge(check);
     if (verdict !== 'LOST') return verdict;
+    const { canBePromoted, follows } = check;
     const address = this.addressOf(client);
-    const yields = check!.canBePromoted && this.mayYield;
+    const yields = canBePromoted && this.mayYield && (!follows || this.start!.isEmpty);
     if (yields) this.successors.add(address);
     else this.successors.delete(address);
-    const effect = this.isYielding
-      ? 'Writes are refused until a failover, for at most repl-timeout.'
-      : 'If you have restored it on purpose, set replica-refuse-empty-master to no on that ' +
-        'replica until it has synced, and then set it back. Otherwise follow "Promoting the ' +
-        'replica" in docs/replication.md.';
+    const effect = this.isYielding ? YIELDS : follows ? IS_FOLLOWED : IS_REFUSED;
     if (this.throttle.allows(effect))
       this.parts.log.warning(
         `This master has started without data that replica ${address} keeps. ${effect}`,
       );
-    return yields ? 'YIELDING' : 'LOST';
+    // A replica that would follow waits for another's promotion instead.
+    return yields || (follows && this.isYielding) ? 'YIELDING' : 'LOST';
   }
 
-  private judge({ changeAgeMs, changeOffset, id, isNew }: HistoryCheck): Verdict {
+  private judge({ changeAgeMs, changeOffset, follows, id, isNew }: HistoryCheck): Verdict {
     const { clock, history, restart } = this.parts;
     const { position, source } = restart;
-    if (this.start === undefined || history.ownIds.has(id)) return 'OK';
+    if (history.ownIds.has(id)) return 'OK';
+    if (this.start === undefined) return follows && this.isEmptySuccessor ? 'LOST' : 'OK';
     if (isNew) return this.isBlank ? 'LOST' : 'OK';
+    if (follows && source === 'aof') return 'UNKNOWN';
     if (position?.id === id) return changeOffset > position.offset ? 'LOST' : 'OK';
     if (source === 'aof') return 'UNKNOWN';
-    if (this.start.isEmpty) return 'LOST';
+    if (this.start.isEmpty || follows) return 'LOST';
     if (!source?.rdbMs || changeAgeMs === undefined) return 'UNKNOWN';
     return source.rdbMs + FILE_TIME_STEP_MS < clock.now() - changeAgeMs ? 'LOST' : 'UNKNOWN';
   }

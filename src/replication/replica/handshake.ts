@@ -11,7 +11,7 @@
  *     capabilities  REPLCONF capa eof capa psync2 ───┘          likewise
  *     identity      CLUSTER MYID, in cluster mode only          the node ID; on error, confirm over the bus
  *     group         REPLCONF group-join, in a synchronous group   repeated until the master admits this member
- *     history       REPLCONF check-history, if configured       whether the master has lost this replica's data
+ *     history       REPLCONF check-history, if it has keys      whether the master has lost this replica's data
  *     psync         PSYNC id offset                             +FULLRESYNC id offset | +CONTINUE [id]
  *
  * The class does no I/O: it takes reply lines, emits requests, and returns the outcome for the last
@@ -70,7 +70,7 @@ export interface ReplicaFacts {
   /** Whether to send PSYNC … FAILOVER, which promotes the other server. */
   readonly isFailover: boolean;
   readonly group?: GroupStep | undefined;
-  readonly guard?: Pick<DataGuard, 'accepts' | 'needsSupport' | 'question' | 'unsupported'>;
+  readonly guard?: Pick<DataGuard, 'needsSupport' | 'question' | 'refusal' | 'unsupported'>;
 }
 
 export type HandshakeEnd =
@@ -107,11 +107,6 @@ type Step =
 const READS_VALKEY = '9.2.0';
 const FAILED: HandshakeEnd = { kind: 'failed' };
 const REJECTED: HandshakeEnd = { kind: 'rejected' };
-const LOST_DATA =
-  'Refusing to sync with a master that has restarted without the data of this replica. If you ' +
-  'have restored the master on purpose, discard this data with CONFIG SET ' +
-  'replica-refuse-empty-master no, and set it back after the sync. Otherwise follow ' +
-  '"Promoting the replica" in docs/replication.md.';
 const OLD_SNAPSHOT =
   'Refusing a snapshot from before this member was admitted. Waiting for the next one.';
 const FULL_RESYNC = /^\+FULLRESYNC ([0-9a-zA-Z]{40}) (\d+)$/;
@@ -264,7 +259,8 @@ export class Handshake {
     const guard = this.facts.guard!;
     if (NOT_YET.test(line)) return FAILED;
     if (line.startsWith('-ERR')) guard.unsupported();
-    if (this.step === 'history' && !guard.accepts(line)) return this.refuse(LOST_DATA);
+    const refusal = this.step === 'history' ? guard.refusal(line) : undefined;
+    if (refusal !== undefined) return this.refuse(refusal);
     this.sendPsync();
     return undefined;
   }

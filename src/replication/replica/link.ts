@@ -50,6 +50,8 @@ export interface MasterLinkParts extends ConnectionParts {
   random(): number;
   /** Generates a random replication ID. */
   makeId(): string;
+  /** Whether retries wait, because the data that a full sync would replace is being saved. */
+  isHeld(): boolean;
   /** Called before the stream is applied. */
   onSynced(isFull: boolean): void;
 }
@@ -159,7 +161,7 @@ export class MasterLink {
     if (this.master === undefined) return;
     const now = this.parts.clock.monotonicNow();
     if (this.state === 'connect') {
-      if (now >= this.retryMs) this.connect('Connecting to');
+      if (now >= this.retryMs && !this.parts.isHeld()) this.connect('Connecting to');
       return;
     }
     if (this.isConnected && this.parts.commands.needsResync) {

@@ -75,6 +75,7 @@ export function makeLink(
       isFailover: failover.state === 'failover-in-progress',
       group: parts.member()?.beginHandshake(),
     }),
+    isHeld: () => guard.isSaving,
     onSynced(isFull) {
       guard.synced(isFull);
       parts.member()?.synced(isFull);

@@ -9,7 +9,9 @@
 import { dirname, join } from 'node:path';
 import type { Disk } from '../../persistence/disk.js';
 import { parseRdbHeader, RDB_HEADER_BYTES, versionRefusal } from '../../persistence/rdb/format.js';
+import { replaceRdbFile } from '../../persistence/rdb/replace-file.js';
 import type { Config } from '../../server/api/config.js';
+import type { OwnRdbFile } from '../../server/persistence/rdb/own-file.js';
 import { systemErrorText } from '../../text/system-error.js';
 
 /** Bytes between incremental fsyncs, which keep the final one short. */
@@ -95,11 +97,11 @@ export class ReceivedFile {
   }
 
   /** Renames the file to `dbfilename`. @returns an error message, or undefined on success */
-  install(): string | undefined {
+  install(own: Pick<OwnRdbFile, 'replaced' | 'stamp'>): string | undefined {
     const { disk, path, temporary } = this;
     if (!this.isOpen) return 'Discarding the DB received from the master: the sync was canceled';
     try {
-      disk.rename(temporary, path);
+      own.replaced(replaceRdbFile(disk, temporary, path, own.stamp));
     } catch (error) {
       return this.failed(error);
     }

@@ -29,7 +29,7 @@ import type { Clients } from '../../server/clients/clients.js';
 import type { LoadOutcome, LoadSource } from '../../server/persistence/loading/loading.js';
 import { openRdbFile } from '../../server/persistence/loading/rdb-source.js';
 import type { Persistence } from '../../server/persistence/persistence.js';
-import type { DataGuard } from './data-guard.js';
+import type { DatabaseSize, DataGuard } from './data-guard.js';
 import { type ReceivedFile, SnapshotRefusal } from './receive-file.js';
 import { StreamedSnapshot, type StreamedSnapshotOptions } from './receive-stream.js';
 
@@ -72,10 +72,7 @@ interface StreamedData {
 /** Polling interval of `idle`. */
 const IDLE_POLL_MS = 10;
 const PIECE_BYTES = 32 * 1024;
-
-export const EMPTY_MASTER =
-  'Refusing a full sync from an empty master, which would delete all keys here. To allow it, ' +
-  'CONFIG SET replica-refuse-empty-master no, and set it back after the sync.';
+const UNCOUNTED: DatabaseSize = { index: 0, size: Number.POSITIVE_INFINITY };
 
 export class Takeover {
   constructor(private readonly parts: TakeoverParts) {}
@@ -98,12 +95,11 @@ export class Takeover {
   }
 
   /**
-   * Whether to refuse the snapshot because it is empty and this replica is not
-   * (`replica-refuse-empty-master`).
-   * @param path the received RDB file
+   * Applies `replica-refuse-empty-master` to a received RDB file.
+   * @returns the reason not to load it, if there is one
    */
-  refusesFile(path: string): boolean {
-    return this.parts.guard.refusesEmptySnapshot && !this.holdsKeys(path);
+  fileRefusal(path: string, hasSameHistory: boolean): string | undefined {
+    return this.parts.guard.snapshotRefusal(hasSameHistory, () => this.firstDatabase(path));
   }
 
   private refuse(why: string): TakeoverEnd {
@@ -112,14 +108,19 @@ export class Takeover {
   }
 
   /**
-   * Reads an RDB file up to its first key. A corrupt file counts as non-empty, so that the real
+   * Reads an RDB file up to its first key. A corrupt file counts as a full one, so that the real
    * load reports the error.
+   * @returns undefined if it has no keys
    */
-  private holdsKeys(path: string): boolean {
+  private firstDatabase(path: string): DatabaseSize | undefined {
     const { clock, keyspace, persistence } = this.parts;
     const { disk, moduleLoaders } = persistence.rdbLoading;
     const databases = keyspace.makeSpares();
+    let first: DatabaseSize | undefined;
     const reader = new RdbReader({
+      onKeyCount(index, size) {
+        if (size > 0) first ??= { index, size };
+      },
       keyspace: { databases },
       moduleLoaders,
       now: clock.now(),
@@ -140,7 +141,8 @@ export class Takeover {
       disk.close(fd);
       keyspace.dropSpares(databases);
     }
-    return reader.fault !== undefined || reader.types.some((count) => count > 0);
+    if (reader.fault !== undefined) return UNCOUNTED;
+    return reader.types.some((count) => count > 0) ? (first ?? UNCOUNTED) : undefined;
   }
 
   /** Installs the received file as `dbfilename`, and loads it. */
@@ -155,9 +157,10 @@ export class Takeover {
       received.drop();
       return refused;
     }
-    const failure = received.install();
+    const failure = received.install(persistence.ownFile);
     if (failure !== undefined) return this.refuse(failure);
     this.replacing();
+    persistence.appendOnly.abandoned.rdbSaved(Number.POSITIVE_INFINITY);
     this.flush();
     this.tellLoading();
     const aof = persistence.appendOnly.file;
@@ -215,10 +218,12 @@ export class Takeover {
     );
     const done = this.load(source, {
       begin() {},
-      refusal: () =>
-        this.parts.guard.refusesEmptySnapshot && source.keysLoaded === 0
-          ? this.refuse(EMPTY_MASTER)
-          : this.keepFiles(),
+      refusal: () => {
+        const why = this.parts.guard.snapshotRefusal(options.isAsync === true, () =>
+          databases.find(({ size }) => size > 0),
+        );
+        return why === undefined ? this.keepFiles() : this.refuse(why);
+      },
       adopt: () => {
         this.endSaving();
         this.replacing();
@@ -314,14 +319,9 @@ export class Takeover {
   private flush(): void {
     const { config, keyspace, log, persistence } = this.parts;
     log.notice('MASTER <-> REPLICA sync: Flushing old data');
-    if (keyspace.observed) keyspace.observers.flushed(undefined);
-    const isLazy = config.values['replica-lazy-flush'];
-    for (const db of keyspace.databases) {
-      if (isLazy) keyspace.lazyFreed += db.size;
-      db.clear();
-    }
-    persistence.functions.flush();
-    persistence.moduleKeep.flushed();
+    if (config.values['replica-lazy-flush'])
+      for (const { size } of keyspace.databases) keyspace.lazyFreed += size;
+    persistence.discardData();
   }
 
   /** Swaps in the loaded databases. Clients keep their selected database number. */

@@ -16,14 +16,14 @@ import type { Log } from '../../server/api/log.js';
 import { LineReader } from './line-reader.js';
 import { boundsOf, type SnapshotBounds } from './receive-bounds.js';
 import { type ReceivedFile, receiveFile, SnapshotRefusal } from './receive-file.js';
-import { EMPTY_MASTER, type Takeover, type TakeoverEnd } from './receive-load.js';
+import type { Takeover, TakeoverEnd } from './receive-load.js';
 import type { StreamedSnapshot } from './receive-stream.js';
 
 export interface FullSyncParts {
   readonly config: Config;
   readonly disk: Disk;
   readonly log: Log;
-  readonly takeover: Pick<Takeover, 'file' | 'refusesFile' | 'stream' | 'way'>;
+  readonly takeover: Pick<Takeover, 'file' | 'fileRefusal' | 'stream' | 'way'>;
   /** Unix ms. */
   now(): number;
 }
@@ -161,8 +161,9 @@ export class FullSync {
     return {
       take: (bytes) => file.write(bytes),
       end: (rest) => {
-        if (takeover.refusesFile(file.temporary)) {
-          this.refuse(EMPTY_MASTER);
+        const refusal = takeover.fileRefusal(file.temporary, this.hasSameHistory);
+        if (refusal !== undefined) {
+          this.refuse(refusal);
           return;
         }
         file.finish((failure) => {

@@ -18,6 +18,7 @@ const LINK_DOWN_FACTOR = 10;
 /**
  * Orders by lowest priority, then greatest replication offset, then smallest run ID, so that all
  * Sentinels agree. Unlike in Redis, a server without data comes last, unless the failover is forced.
+ * Among equal offsets, so does one whose AOF is missing.
  */
 export function chooseReplica(view: SentinelView, group: Group): DataServer | undefined {
   const fit = group.replicas.filter((replica) => isFit(view, replica));
@@ -30,6 +31,7 @@ export function chooseReplica(view: SentinelView, group: Group): DataServer | un
       lack(a) - lack(b) ||
       a.priority - b.priority ||
       b.offset - a.offset ||
+      Number(a.lacksAof) - Number(b.lacksAof) ||
       (a.runId < b.runId ? -1 : 1),
   )[0];
 }

@@ -2,7 +2,7 @@
  * Connections to servers and other Sentinels: connects, authenticates, sends commands, and drops
  * silent links. Redis: `sentinelReconnectInstance`.
  */
-import { HELLO_CHANNEL } from '../../server/api/replication/replication.js';
+import { HELLO_CHANNEL, OWN_SENTINEL_PREFIX } from '../../server/api/replication/replication.js';
 import type { Address } from './addresses.js';
 import type { DataServer, Instance, InstanceLink, Link } from './group.js';
 import type { Answer } from './outside.js';
@@ -162,7 +162,9 @@ export class Links {
     const [user, password] = this.credentials(instance);
     if (password !== '')
       this.sendOn(link, instance, ['AUTH', ...(user === '' ? [] : [user]), password]);
-    const name = `sentinel-${view.myId.slice(0, 8)}-${purpose === 'commands' ? 'cmd' : 'pubsub'}`;
+    const id = view.myId.slice(0, 8);
+    const name =
+      purpose === 'commands' ? `sentinel-${id}-cmd` : `${OWN_SENTINEL_PREFIX}${id}-pubsub`;
     this.sendOn(link, instance, ['CLIENT', 'SETNAME', name]);
     return link;
   }

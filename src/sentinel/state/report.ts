@@ -12,6 +12,8 @@ export interface Report {
   /** `replica-refuse-empty-master`: a master waits for a failover to a replica that keeps data. */
   readonly isYielding: boolean;
   readonly keepsData: boolean;
+  /** Whether it is a replica whose writes reach no file, although its AOF is on. */
+  readonly lacksAof: boolean;
   /** Whether it is a member of a synchronous group, and certain to have all that it has confirmed. */
   readonly isMember: boolean;
   readonly isIntact: boolean;
@@ -38,6 +40,7 @@ export const NO_REPORT: Report = {
   replicas: [],
   isYielding: false,
   keepsData: false,
+  lacksAof: false,
   isMember: false,
   isIntact: false,
   isStalled: false,
@@ -83,6 +86,7 @@ export function parseReport(info: string, before: Report): Report | undefined {
     ...common,
     replicas: [],
     keepsData: field(info, 'replica_keeps_data') === '1',
+    lacksAof: field(info, 'replica_aof_missing') === '1',
     master: parseAddress(field(info, 'master_host'), field(info, 'master_port')),
     isLinkUp: field(info, 'master_link_status') === 'up',
     linkDownMs: Number(field(info, 'master_link_down_since_seconds')) * 1000 || 0,

@@ -67,6 +67,9 @@ export interface PersistenceApi {
     databases: readonly Database[],
   ): string | undefined;
 
+  /** Called after CONFIG REWRITE, which stores the path of a `dir` that has been moved. */
+  configRewritten(): void;
+
   /** Called after all keys were flushed; updates the RDB file if save points are configured. */
   flushed(): void;
 }

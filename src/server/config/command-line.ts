@@ -188,8 +188,6 @@ Options that Redis does not have:
                             of --http-token-user
   --log-format json         write the server log as JSON lines
   --rdb-version N           write RDB files that an older Redis can read
-  --replica-refuse-empty-master restarted
-                            keep a replica's data if its master comes back empty
   --cluster-one-host yes    redirect cluster clients to the host that they connected to
   --cluster-query-scope node
                             search only the node that receives a query; see also

@@ -21,6 +21,8 @@ import type { Cron } from '../cron.js';
 
 interface Watched {
   path: string;
+  /** The path at which a restart would look for it. */
+  configuredPath: string;
   /** As from `linkOf`, while the directory was at `path`. */
   link: string | undefined;
   readonly fd: number;
@@ -66,6 +68,19 @@ export class DataDirectory {
   get isDeleted(): boolean {
     const { config, disk, watched } = this;
     return isDeletedLink(watched && linkOf(watched.fd)) || !disk.isFolder(config.values.dir);
+  }
+
+  /** Whether it exists, but not at the path that the configuration has. */
+  get isMoved(): boolean {
+    const { watched } = this;
+    if (watched === undefined) return false;
+    const hasLeft = watched.path !== watched.configuredPath || watched.detached !== undefined;
+    return hasLeft && this.plain.fileId!(watched.configuredPath) !== watched.id;
+  }
+
+  /** CONFIG REWRITE has stored the present `dir`. */
+  recorded(): void {
+    if (this.watched !== undefined) this.watched.configuredPath = this.watched.path;
   }
 
   /** Keeps `dir` current for code that does not use `disk`. */
@@ -117,7 +132,13 @@ export class DataDirectory {
     this.formerPaths = [];
     try {
       const fd = openSync(path, 'r');
-      this.watched = { path, link: linkOf(fd), fd, id: this.plain.fileId!(fd) ?? '' };
+      this.watched = {
+        path,
+        configuredPath: path,
+        link: linkOf(fd),
+        fd,
+        id: this.plain.fileId!(fd) ?? '',
+      };
     } catch {
       // An unreadable directory is used by its path.
     }
@@ -172,6 +193,7 @@ function translating(
     sizeOf: (path) => disk.sizeOf(locate(path)),
     statLater: (path, done) => disk.statLater(translate(path), done),
     changedMs: (path) => disk.changedMs(locate(path)),
+    stampOf: (path) => disk.stampOf!(locate(path)),
     touch: (path) => disk.touch(locate(path)),
     touchLater: (path) => disk.touchLater!(translate(path)),
     open: (path, mode, like) =>

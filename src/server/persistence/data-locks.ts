@@ -21,6 +21,8 @@ export interface DataLocksParts extends LockFileParts {
   store(): ManifestStore;
   /** Whether the server writes to other files than those of that AOF, so that it needs no lock. */
   isReplaced(): boolean;
+  /** Whether the start may load the AOF although `appendonly` is off (aof/abandoned-file.ts). */
+  mayLoadUnusedAof(): boolean;
   /** The server must exit without writing to the AOF again. */
   onLost(message: string): void;
 }
@@ -51,7 +53,9 @@ export class DataLocks {
 
   /** At startup, before the server listens. @throws LoadError if another server has the AOF */
   async acquire(): Promise<void> {
-    if (!this.parts.config.values.appendonly || this.parts.disk.openLock === undefined) return;
+    const { config, disk, mayLoadUnusedAof } = this.parts;
+    const { appendonly } = config.values;
+    if (disk.openLock === undefined || !(appendonly || mayLoadUnusedAof())) return;
     let refusal: string | undefined;
     try {
       const newFolder = this.makeFolder();
@@ -59,7 +63,7 @@ export class DataLocks {
     } catch (error) {
       this.logFailure(error);
     }
-    if (refusal !== undefined) throw new LoadError(refusal, refusal);
+    if (refusal !== undefined && appendonly) throw new LoadError(refusal, refusal);
   }
 
   /** Records the server's address, once it has one. */

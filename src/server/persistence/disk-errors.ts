@@ -1,6 +1,7 @@
 /**
  * Refuses writes with MISCONF while they cannot be persisted: the last BGSAVE failed, or the AOF
  * cannot be written or fsynced. This makes the problem visible instead of losing data silently.
+ * A replica without any AOF refuses nothing, so that it still acknowledges, and can be promoted.
  *
  * The persistence components call `update` when their state may have changed. While there is no
  * error, ServerGate.DiskFailing is clear and commands are not checked.
@@ -17,6 +18,9 @@ export interface DiskErrorsParts {
   snapshotFailed(): boolean;
   /** The system error text if the AOF cannot be written. */
   appendFailure(): string | undefined;
+  /** Why no AOF gets the writes, if that counts as an error. */
+  whyUnlogged(): string | undefined;
+  isReplica(): boolean;
 }
 
 const SNAPSHOT_FAILED =
@@ -32,13 +36,19 @@ export class DiskErrors implements DiskGate {
   constructor(private readonly parts: DiskErrorsParts) {}
 
   update(): void {
-    this.refusal = this.error();
+    this.refusal = this.error(!this.parts.isReplica());
     this.parts.gate.set(ServerGate.DiskFailing, this.refusal !== undefined);
   }
 
-  private error(): string | undefined {
-    if (this.parts.snapshotFailed()) return SNAPSHOT_FAILED;
-    const why = this.parts.appendFailure();
+  /** The error that a master would reply, for the health check. */
+  get fault(): string | undefined {
+    return this.error(true);
+  }
+
+  private error(isMaster: boolean): string | undefined {
+    const { appendFailure, snapshotFailed, whyUnlogged } = this.parts;
+    if (snapshotFailed()) return SNAPSHOT_FAILED;
+    const why = appendFailure() ?? (isMaster ? whyUnlogged() : undefined);
     return why === undefined ? undefined : `MISCONF Errors writing to the AOF file: ${why}`;
   }
 }

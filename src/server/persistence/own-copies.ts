@@ -1,6 +1,6 @@
 /**
  * Measures the copies of the data that respd has left in `dir`, and tells the operator of a full
- * disk about them. It never deletes one.
+ * disk about them. It deletes only side copies (side-copies.ts).
  */
 import { join } from 'node:path';
 import type { Disk } from '../../persistence/disk.js';
@@ -8,10 +8,13 @@ import { LogThrottle } from '../../platform/log-throttle.js';
 import { orNone } from '../../platform/or-none.js';
 import { dateNow } from '../../platform/timers.js';
 import { type OwnCopies, ownCopiesText } from '../../text/own-copies.js';
+import type { SideCopy } from '../../text/side-copies.js';
 import { namesFullDisk } from '../../text/system-error.js';
 import type { Config } from '../api/config.js';
+import type { Log } from '../api/log.js';
 import type { ServerLog } from '../log/log.js';
 import { rescueNames } from './aof/rescue.js';
+import { SideCopies } from './side-copies.js';
 
 /** A generation has the AOF's directory in it. The limit also ends a loop of symbolic links. */
 const DEPTH_MAX = 3;
@@ -19,6 +22,7 @@ const DEPTH_MAX = 3;
 export interface DiskCopiesParts {
   readonly config: Config;
   readonly disk: Disk;
+  readonly log: Log;
   /** The rescue directory that the AOF is being written to, if any. */
   activeRescue(): string | undefined;
 }
@@ -27,30 +31,52 @@ export class DiskCopies {
   /** The time of files is the machine's, even if the server has a manual clock. */
   private readonly startedMs = dateNow();
 
-  constructor(private readonly parts: DiskCopiesParts) {}
+  readonly side: SideCopies;
 
-  /** A file with several hard links counts once, and not at all if the server still uses it. */
+  constructor(private readonly parts: DiskCopiesParts) {
+    const freedBytes = (name: string) => this.counter()(name);
+    this.side = new SideCopies({ ...parts, freedBytes });
+  }
+
   measure(): OwnCopies {
-    const { activeRescue, config, disk } = this.parts;
-    const { appenddirname, backupdirname, dbfilename, dir } = config.values;
-    const seen = new Set<string>();
-    const bytesOf = (...paths: string[]) => {
-      let bytes = 0;
-      for (const file of paths.flatMap((path) => this.filesIn(join(dir, path)))) {
-        const id = disk.fileId?.(file) ?? file;
-        if (!seen.has(id)) bytes += orNone(() => [disk.sizeOf(file)])[0] ?? 0;
-        seen.add(id);
-      }
-      return bytes;
-    };
-    const temp = bytesOf(...this.leftoversIn('.'), ...this.leftoversIn(appenddirname));
-    bytesOf(dbfilename, appenddirname, activeRescue() ?? appenddirname);
+    const { config, disk } = this.parts;
+    const { appenddirname, backupdirname, dbfilename } = config.values;
+    const leftovers = [...this.leftoversIn('.'), ...this.leftoversIn(appenddirname)];
+    const temp = this.bytesOf(leftovers, new Set());
+    const bytesOf = this.counter();
     return {
       kept: bytesOf(`${dbfilename}.kept`),
       rescue: bytesOf(...rescueNames(disk, config.values)),
       backup: bytesOf(backupdirname),
       temp,
     };
+  }
+
+  /** The size of each side copy that exists. */
+  measureSide(): [SideCopy, number][] {
+    const { side } = this;
+    return side.list().map((kind) => [kind, this.bytesOf([side.nameOf(kind)], new Set())]);
+  }
+
+  /** A file with several hard links counts once, and not at all if the server still uses it. */
+  private counter(): (...paths: string[]) => number {
+    const { activeRescue, config } = this.parts;
+    const { appenddirname, dbfilename } = config.values;
+    const seen = new Set<string>();
+    this.bytesOf([dbfilename, appenddirname, activeRescue() ?? appenddirname], seen);
+    return (...paths) => this.bytesOf(paths, seen);
+  }
+
+  /** @param seen the IDs of files that do not count. The others are added to it. */
+  private bytesOf(paths: readonly string[], seen: Set<string>): number {
+    const { config, disk } = this.parts;
+    let bytes = 0;
+    for (const file of paths.flatMap((path) => this.filesIn(join(config.values.dir, path)))) {
+      const id = disk.fileId?.(file) ?? file;
+      if (!seen.has(id)) bytes += orNone(() => [disk.sizeOf(file)])[0] ?? 0;
+      seen.add(id);
+    }
+    return bytes;
   }
 
   private filesIn(path: string, depth = 0): string[] {
@@ -75,14 +101,15 @@ export class DiskCopies {
   }
 
   /**
-   * A server log that follows a warning about a full disk with the size of the copies, at most once a minute.
+   * A server log that acts on a warning about a full disk. It deletes a side copy, so that the next attempt
+   * may succeed. If there is none, it logs the size of the other copies, at most once a minute.
    * Such warnings have many sources, including the snapshot worker, but they all name the system's error.
    */
-  explaining(log: ServerLog): ServerLog {
+  watching(log: ServerLog): ServerLog {
     const throttle = new LogThrottle();
     const warning = (message: string) => {
       log.warning(message);
-      if (!namesFullDisk(message) || !throttle.allows()) return;
+      if (!namesFullDisk(message) || this.side.makeRoom(message) || !throttle.allows()) return;
       const text = ownCopiesText(this.measure(), (name) => this.parts.config.values[name]);
       if (text !== undefined) log.warning(`The disk is full. ${text.join(' ')}`);
     };

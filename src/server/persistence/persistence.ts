@@ -41,6 +41,7 @@ import { AppendOnly } from './aof/append-only.js';
 import { AofBase, type AofBaseParts } from './aof/base.js';
 import { AofReplay } from './aof/replay.js';
 import { Backup } from './backup.js';
+import type { DataDirectory } from './data-directory.js';
 import { ServerDataKeeper } from './data-keeper.js';
 import { DiskErrors } from './disk-errors.js';
 import { DumpPayloads } from './dump-payloads.js';
@@ -52,8 +53,10 @@ import type { RdbLoadParts } from './loading/rdb-source.js';
 import { ModuleKeep } from './module-keep.js';
 import { DiskCopies } from './own-copies.js';
 import { keepPreviousFiles } from './previous-files.js';
+import { BeforeSyncSave } from './rdb/before-sync.js';
 import { dialectAuxFields } from './rdb/dialect.js';
 import { FinalSave } from './rdb/final-save.js';
+import { OwnRdbFile } from './rdb/own-file.js';
 import { RdbSaves } from './rdb/saves.js';
 import { withoutPosition } from './rdb/settings.js';
 import { Snapshots } from './snapshots.js';
@@ -79,7 +82,9 @@ export interface PersistenceParts {
   commandCount(): number;
   readonly config: Config;
   readonly disk: Disk;
-  isDirDeleted(): boolean;
+  readonly directory: Pick<DataDirectory, 'isDeleted' | 'isMoved' | 'recorded'>;
+  /** As in ServerOptions. */
+  readonly refusesUnloggedWrites: boolean;
   readonly gate: Gate;
   readonly runner: CommandRunner;
   readonly keyspace: Keyspace;
@@ -130,7 +135,9 @@ export class Persistence implements PersistenceApi {
   readonly copies: DiskCopies;
   readonly snapshots: Snapshots;
   readonly moduleKeep: ModuleKeep;
+  readonly ownFile: OwnRdbFile;
   readonly rdbSaves: RdbSaves;
+  readonly beforeSync: BeforeSyncSave;
   readonly finalSave: FinalSave;
   readonly appendOnly: AppendOnly;
   readonly dataLoading: Loading;
@@ -152,22 +159,28 @@ export class Persistence implements PersistenceApi {
   constructor(parts: PersistenceParts) {
     const { config, disk, gate } = parts;
     const activeRescue = () => this.appendOnly.file.folder.rescueName;
-    this.copies = new DiskCopies({ activeRescue, config, disk });
-    const log = this.copies.explaining(parts.log);
+    this.copies = new DiskCopies({ activeRescue, config, disk, log: parts.log });
+    const log = this.copies.watching(parts.log);
     this.parts = { ...parts, log };
     this.snapshots = this.makeSnapshots();
     this.moduleKeep = new ModuleKeep(log, parts.modules);
-    const onSaved = (inBackground = false) => {
+    this.ownFile = new OwnRdbFile(config, disk, parts.log);
+    const onSaved = (inBackground = false, dirty = parts.call.dirty) => {
+      this.appendOnly.abandoned.rdbSaved(dirty);
       this.appendOnly.touch(inBackground);
       config.fileGuard?.afterSave();
     };
+    const { side } = this.copies;
+    const makeRoom = (failure: string) => side.makeRoom(failure);
+    const saving = { ...this.rdbParts(), makeRoom, ownFile: this.ownFile };
+    this.beforeSync = new BeforeSyncSave({ ...saving, side });
     this.rdbSaves = new RdbSaves({
-      ...this.rdbParts(),
+      ...saving,
       dirty: () => parts.call.dirty,
       onStatus: () => this.diskErrors.update(),
       onSaved,
     });
-    this.finalSave = new FinalSave({ ...this.rdbParts(), onSaved });
+    this.finalSave = new FinalSave({ ...saving, onSaved });
     this.appendOnly = this.makeAppendOnly(new AofBase(this.baseParts()));
     this.dataLoading = this.makeLoading();
     this.rdbLoading = this.makeRdbLoading();
@@ -176,6 +189,9 @@ export class Persistence implements PersistenceApi {
       gate,
       snapshotFailed: () => this.rdbSaves.refusesWrites,
       appendFailure: () => this.appendOnly.file.failure,
+      whyUnlogged: () =>
+        parts.refusesUnloggedWrites ? this.appendOnly.supervisor.whyMissing : undefined,
+      isReplica: () => config.values.replicaof !== null,
     });
     this.payloads = new DumpPayloads({ config, log, moduleLoaders: parts.moduleLoaders });
     const { appendOnly, finalSave, snapshots } = this;
@@ -222,9 +238,8 @@ export class Persistence implements PersistenceApi {
   }
 
   private keepFiles(occasion: Occasion): string | undefined {
-    const { file: aof, supervisor } = this.appendOnly;
-    const hasAof = aof.state === 'on' && supervisor.state === 'ok';
-    const unsavedChanges = hasAof ? 0 : this.rdbSaves.changesSinceSave;
+    const { file: aof, isCurrent } = this.appendOnly;
+    const unsavedChanges = isCurrent ? 0 : this.rdbSaves.changesSinceSave;
     const parts = { ...this.parts, aof, unsavedChanges };
     const failure = onDemand(keepPreviousFiles)(parts, occasion);
     if (failure !== undefined) this.keepFailures++;
@@ -238,11 +253,26 @@ export class Persistence implements PersistenceApi {
     if (!this.isLoadingInPlace) this.rdbSaves.flushed();
   }
 
+  configRewritten(): void {
+    this.parts.directory.recorded();
+  }
+
+  /** Deletes the whole data set from memory, without propagating that. */
+  discardData(): void {
+    const { keyspace } = this.parts;
+    if (keyspace.observed) keyspace.observers.flushed(undefined);
+    for (const db of keyspace.databases) db.clear();
+    this.functions.flush();
+    this.moduleKeep.flushed();
+  }
+
   /** Registers the periodic tasks. */
   schedule(cron: Cron): void {
     const { appendOnly, rdbSaves, snapshots } = this;
     cron.every(0, () => {
-      if (this.isWhole && !this.finalSave.isRunning) rdbSaves.cron();
+      if (!this.isWhole || this.finalSave.isRunning) return;
+      this.beforeSync.cron();
+      rdbSaves.cron();
     });
     cron.every(0, () => appendOnly.cron(false));
     cron.every(0, () => this.usedBackup?.cron());
@@ -252,7 +282,9 @@ export class Persistence implements PersistenceApi {
   }
 
   applyConfig(config: Config): void {
-    config.follow(['save', 'stop-writes-on-bgsave-error'], () => this.diskErrors.update());
+    config.follow(['appendonly', 'save', 'stop-writes-on-bgsave-error'], () =>
+      this.diskErrors.update(),
+    );
   }
 
   resetStats(): void {
@@ -315,9 +347,11 @@ export class Persistence implements PersistenceApi {
 
   /** @returns false if the AOF lacks writes */
   finish(): boolean {
-    const isComplete = this.appendOnly.file.finish();
-    this.appendOnly.locks.release();
-    return isComplete;
+    const { file, locks, supervisor } = this.appendOnly;
+    const isLogged = supervisor.finish();
+    const isComplete = file.finish();
+    locks.release();
+    return isLogged && isComplete;
   }
 
   private makeSnapshots(): Snapshots {
@@ -358,7 +392,11 @@ export class Persistence implements PersistenceApi {
       propagation,
       base,
       address: this.parts.address,
-      isDirDeleted: this.parts.isDirDeleted,
+      directory: this.parts.directory,
+      refusesUnloggedWrites: this.parts.refusesUnloggedWrites,
+      ownFile: this.ownFile,
+      dirty: () => this.parts.call.dirty,
+      onRewriting: (store, manifest) => this.loading.beforeRewrite(store, manifest),
       saveBase: (path, format, like) => base.save(path, format, like),
       needsRdb: () =>
         !this.moduleKeep.isEmpty ||
@@ -428,11 +466,16 @@ export class Persistence implements PersistenceApi {
       rdb: this.rdbLoading,
       aof: {
         files: disk,
+        lock: () => this.appendOnly.locks.lockAof(),
         flush: () => this.appendOnly.file.flushAll(),
         begin: (manifest, sizes, digests) => this.appendOnly.file.begin(manifest, sizes, digests),
         resume: () => this.appendOnly.file.resume(),
         rewrite: () => void this.appendOnly.rewriter.rewriteNow(),
       },
+      abandoned: this.appendOnly.abandoned,
+      ownFile: this.ownFile,
+      side: this.copies.side,
+      discardData: () => this.discardData(),
       history: this.parts.history,
       keepFiles: () => this.keepFiles('startup'),
       scripts,

@@ -15,6 +15,7 @@ import { join } from 'node:path';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { DigestData } from '../../persistence/aof/file-digest.js';
 import type { Disk } from '../../persistence/disk.js';
+import type { Replacement } from '../../persistence/rdb/replace-file.js';
 import type { SnapshotFormat } from '../../persistence/snapshot/format.js';
 import { FrameSink } from '../../persistence/snapshot/frame-sink.js';
 import type { SaveStep } from '../../persistence/snapshot/frames.js';
@@ -51,6 +52,8 @@ export interface SnapshotRequest {
   readonly name?: string;
   /** A file whose permissions the new file inherits. Defaults to the file that it replaces. */
   readonly like?: string;
+  /** See `replaceRdbFile`. */
+  readonly ownStamp?: string;
   /** Whether to fsync the file incrementally. */
   readonly syncs: boolean;
   /** Called when the snapshot has ended, whatever the outcome. */
@@ -78,6 +81,7 @@ interface Saved {
   readonly bytes: number;
   /** The digest of an AOF base file, if it could be computed. */
   readonly digest?: DigestData;
+  readonly replacement?: Replacement;
 }
 
 /** The worker could not write the file. */
@@ -272,6 +276,7 @@ class Running {
       directory: disk.locate?.(directory) ?? directory,
       temporary,
       name,
+      ownStamp: request.ownStamp,
       like: like && (disk.locate?.(like) ?? like),
       compresses,
       sums: config.values.rdbchecksum,

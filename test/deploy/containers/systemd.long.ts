@@ -130,15 +130,16 @@ describe.skipIf(lacksForDebian(...REQUIREMENTS))('under systemd', () => {
     redis.run('systemctl start redis-server; redis-cli SET a first');
     for (const name of ['install', 'configure', 'follow Redis']) follow(respd, name);
     redis.run('systemctl restart redis-server');
-    await expect.poll(() => respd.run('journalctl -u respd')).toContain('Refusing a full sync');
-    expect(respd.run('respd cli GET a')).toBe('first');
+    await expect.poll(() => respd.run('journalctl -u respd')).toContain('before-sync keeps');
+    expect(respd.run('respd-check-rdb /var/lib/respd/dump.rdb.before-sync')).toContain(
+      '1 keys read',
+    );
 
     redis.run('redis-cli SET a second');
     await expect.poll(() => respd.run('respd cli GET a')).toBe('second');
     await expect.poll(() => redis.run('redis-cli INFO replication')).toContain('state=online');
     expect(follow(respd, 'take over from Redis')).toMatch(/^master$/m);
     await respd.reboot();
-    expect(respd.run('respd cli CONFIG GET replica-refuse-empty-master')).toMatch(/restarted$/);
     respd.run('respd cli SET a third');
     await expect.poll(() => redis.run('redis-cli GET a')).toBe('third');
 
@@ -226,8 +227,6 @@ describe.skipIf(lacksForDebian(...REQUIREMENTS))('under systemd', () => {
         // A full sync would hide what the release has made of the files.
         expect(info(machine === one ? two : one, 'sync_full')).toBe(machine === one ? '0' : '1');
       };
-      if (version === '0.8.0')
-        for (const machine of [one, two]) follow(machine, 'prepare for 0.8.0');
       downgrade(two);
       await expectReplication(one, two);
       expect(follow(one, 'fail over')).toMatch(/^slave$/m);

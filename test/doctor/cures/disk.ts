@@ -1,5 +1,13 @@
 /** The cures for saves, the AOF, and a server that does not answer. */
-import { mkdirSync, readFileSync, renameSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { incrFile, repeat, signal, stop } from '../../scenarios/servers.js';
@@ -77,6 +85,7 @@ export const DISK: readonly Case[] = [
       await stop(master);
       const incr = incrFile(master);
       writeFileSync(incr, readFileSync(incr, 'latin1').replace('value', 'valuf'), 'latin1');
+      appendFileSync(incr, '*1\r\n$4\r\nPING\r\n');
       await master.run();
     },
     async follow(cure, { master }) {
@@ -134,6 +143,32 @@ export const DISK: readonly Case[] = [
       cure.says('writes the AOF by itself');
       rmdirSync(obstacle);
       await master.until('INFO persistence', 'aof_health:ok');
+    },
+  },
+  {
+    finding: 'warning aof-unhealthy',
+    about: 'a data directory that was renamed',
+    only: 'respd',
+    cause: ({ master: { dir } }) => renameSync(dir, `${dir}-moved`),
+    async follow(cure, { master }) {
+      expect(cure.findings[0].figures).toEqual({ state: 'moved' });
+      cure.says('Move the directory back');
+      renameSync(`${master.dir}-moved`, master.dir);
+      await master.until('INFO persistence', 'aof_health:ok');
+    },
+  },
+  {
+    finding: 'notice side-copy',
+    about: 'an RDB file that was replaced under the running server',
+    only: 'respd',
+    async cause({ master }) {
+      writeFileSync(join(master.dir, 'dump.rdb'), 'a backup');
+      await master.text('SAVE');
+    },
+    follow(cure, { master }) {
+      expect(cure.findings[0].message).toContain(`dump.rdb.foreign (8B) in ${master.dir}`);
+      cure.says('Otherwise delete it');
+      rmSync(join(master.dir, 'dump.rdb.foreign'));
     },
   },
   {

@@ -1,8 +1,11 @@
-/** `replica-refuse-empty-master restarted` under a master that cannot say how it has started. */
+/** `replica-refuse-empty-master` under a master that cannot say how it has started. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { Opened } from '../../support/opened.js';
 import { lacksSuccessors, SUCCESSORS, startSuccessor } from '../../support/redis-8-valkey.js';
 import { ask } from '../../support/resp-client.js';
+import { TcpProcess } from '../../support/tcp-process.js';
 
 const opened = new Opened();
 
@@ -28,6 +31,27 @@ async function warningsUnder(master: { port: number }, value: string): Promise<n
 }
 
 describe.skipIf(lacksSuccessors()).each(SUCCESSORS)('a replica of %s', (kind) => {
+  test.each([0, 10])('saves its 1,000 keys when the master restarts and gets %i', async (count) => {
+    const master = await TcpProcess.start(opened, kind, ['save ""', 'repl-diskless-sync-delay 1']);
+    const write = (keys: number) =>
+      master.client.pipeline(Array.from({ length: keys }, (_, i) => ['SET', `k${i}`, i]));
+    const dir = opened.folder();
+    const replica = await opened.start({
+      dir,
+      save: '3600 1',
+      replicaof: `127.0.0.1 ${master.port}`,
+    });
+    await write(1000);
+    await expect.poll(() => replica.ask('DBSIZE')).toBe(':1000');
+    expect(existsSync(join(dir, 'dump.rdb.before-sync'))).toBe(false);
+    await master.process.kill();
+    await master.run();
+    if (count > 0) await write(count);
+    await expect.poll(() => replica.ask('DBSIZE')).toBe(`:${count}`);
+    const copy = await opened.server({ dir, dbfilename: 'dump.rdb.before-sync' });
+    expect(copy.call('DBSIZE')).toBe(1000);
+  });
+
   test.each([
     ['restarted', [1, 1]],
     ['history', [0, 0]],

@@ -1,5 +1,5 @@
 /** Replayed JSON writes have their writer's meaning, and respd's own mean the same everywhere. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { RespdServer } from '../../../src/index.js';
@@ -103,6 +103,23 @@ describe('an AOF that another server began', () => {
     [{ ...OF_REDIS_7, 'redis-ver': '7.2.6' }, {}, []],
   ])('with %j and %j reports the keys %j', async (aux, options, keys) => {
     expect((await load(aofFolder(opened, aux, WRITES), options)).reported).toEqual(keys);
+  });
+
+  test.each([
+    [{}, true],
+    [{ 'json-replay-dialect': 'valkey' }, false],
+  ])('with %j is kept before its first rewrite: %s', async (options, isKept) => {
+    const dir = aofFolder(opened, OF_VALKEY, WRITES);
+    const { server } = await load(dir, options);
+    for (let i = 0; i < 2; i++) {
+      await opened.redis(server).bgrewriteaof();
+      await expect.poll(() => server.call('INFO')).toContain('aof_rewrite_in_progress:0');
+    }
+    const appenddirname = 'appendonlydir.before-rewrite';
+    expect(existsSync(join(dir, appenddirname))).toBe(isKept);
+    if (!isKept) return;
+    const again = await load(dir, { appenddirname, 'json-replay-dialect': 'respd' });
+    expect([stateOf(server), stateOf(again.server)]).toEqual([VALKEY, REDIS_8]);
   });
 
   test('names the directive, also to a program without a log', async () => {

@@ -70,6 +70,7 @@ beforeEach(() => {
   const note = (line: string) => void lines.push(line);
   const log = { ...silentLog, notice: note, warning: note };
   link = new MasterLink({
+    isHeld: () => false,
     onSynced() {},
     clock,
     commands,

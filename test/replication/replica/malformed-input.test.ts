@@ -28,7 +28,7 @@ afterEach(async () => {
 });
 
 /** Everything that a master sends, from the handshake to a few commands. */
-function conversation(): Buffer {
+function conversation(isAsked: boolean): Buffer {
   const keyspace = new Keyspace({ databases: 16, random: () => 0.5 });
   for (let i = 0; i < 20; i++) {
     const name = Buffer.from(`key:${i}`);
@@ -36,7 +36,7 @@ function conversation(): Buffer {
   }
   return Buffer.concat([
     Buffer.from(
-      `+PONG\r\n+OK\r\n+OK\r\n+OK\r\n+FULLRESYNC ${'a'.repeat(40)} 7\r\n$EOF:${MARK}\r\n`,
+      `+PONG\r\n${'+OK\r\n'.repeat(isAsked ? 4 : 3)}+FULLRESYNC ${'a'.repeat(40)} 7\r\n$EOF:${MARK}\r\n`,
     ),
     writeRdb(keyspace, { compresses: false }),
     Buffer.from(`${MARK}*1\r\n$4\r\nping\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n`),
@@ -52,11 +52,11 @@ test.each(['disabled', 'swapdb', 'on-empty-db'] as const)(
     rig.server.begin();
     const client = rig.connect();
     await rig.ask(client, 'REPLICAOF master 6379');
-    const right = conversation();
+    const right = () => conversation(rig.server.replication.guard.question() !== undefined);
     for (let round = 0; round < ROUNDS; round++) {
       const { length } = master.connections;
       await master.accept();
-      const bytes = Buffer.from(right);
+      const bytes = right();
       for (let i = random(3); i > 0; i--) {
         bytes[random(bytes.length)] = random(256);
       }
@@ -68,7 +68,7 @@ test.each(['disabled', 'swapdb', 'on-empty-db'] as const)(
       expect(await rig.ask(client, 'PING')).toBe('+PONG');
     }
     await master.accept();
-    await master.say(right);
+    await master.say(right());
     await until(() => rig.server.replication.master?.state === 'connected');
     expect(await rig.ask(client, 'GET a', 'DBSIZE')).toBe('$1 1 :8');
     expect(readdirSync(dir).filter((name) => name.startsWith('temp-'))).toEqual([]);

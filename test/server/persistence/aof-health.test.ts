@@ -23,7 +23,7 @@ describe('on a disk with faults', () => {
   let exitCode: number | undefined;
 
   /** Also stands for a kill: the server before it is left as it is, and its clock never moves again. */
-  async function start(directives = {}): Promise<void> {
+  async function start(directives = {}, options = {}): Promise<void> {
     clock = new ManualClock(1_700_000_000_000);
     exitCode = undefined;
     disk.before = () => {};
@@ -32,7 +32,7 @@ describe('on a disk with faults', () => {
       setDirective(config, name, value);
     const workers = new InProcessLauncher({ disk, defer: (run) => void setImmediate(run) });
     const onStopped = (code: number) => (exitCode = code);
-    server = new Server({ clock, config, disk, log: silentLog, onStopped, workers });
+    server = new Server({ clock, config, disk, log: silentLog, onStopped, workers, ...options });
     await server.load();
     server.begin();
     const [mine, its] = pair();
@@ -162,20 +162,65 @@ describe('on a disk with faults', () => {
   test.each([
     ['has no room', /^write \/rescue.*temp-/, 'ENOSPC'],
     ['cannot be created', /^\w+ \/rescue/, 'EROFS'],
-  ])('a rescue that %s refuses neither writes nor the shutdown', async (_, operations, code) => {
-    await start();
-    await ask('INCR n');
-    fail(operations, code);
-    for (const path of disk.paths()) disk.delete(path);
-    for (let n = 2; n < 12; n++) {
-      await pass(1);
-      expect(await ask('INCR n')).toBe(`:${n}`);
+  ])(
+    'in a library, a rescue that %s refuses neither writes nor the shutdown',
+    async (_, operations, code) => {
+      await start();
+      await ask('INCR n');
+      fail(operations, code);
+      for (const path of disk.paths()) disk.delete(path);
+      for (let n = 2; n < 12; n++) {
+        await pass(1);
+        expect(await ask('INCR n')).toBe(`:${n}`);
+      }
+      expect(server.appendOnly.rewriter.hasFailed).toBe(true);
+      expect(server.appendOnly.supervisor.state).toBe('missing');
+      expect(await ask('WAITAOF 1 0 1')).toBe('');
+      const isSecured = server.appendOnly.supervisor.secure(() => true);
+      disk.finishSyncs();
+      expect(await isSecured).toBe(true);
+    },
+  );
+
+  describe('in the program, where no file gets the writes', () => {
+    const CAUSES = {
+      'a first base file that fails': () =>
+        ask('CONFIG SET appendonly no', 'CONFIG SET appendonly yes'),
+      'a rescue that fails': () => disk.paths().map((path) => disk.delete(path)),
+    };
+
+    async function lose(cause: keyof typeof CAUSES): Promise<void> {
+      await start({}, { refusesUnloggedWrites: true });
+      await ask('INCR n');
+      fail(/^write .*temp-rewrite/, 'ENOSPC');
+      await CAUSES[cause]();
+      await pass(6);
+      expect(server.appendOnly.supervisor.state).toBe('missing');
     }
-    expect(server.appendOnly.rewriter.hasFailed).toBe(true);
-    expect(server.appendOnly.supervisor.state).toBe('replaced');
-    const isSecured = server.appendOnly.supervisor.secure(() => true);
-    disk.finishSyncs();
-    expect(await isSecured).toBe(true);
+
+    describe.each(Object.keys(CAUSES))('after %s', (cause) => {
+      test('a master refuses writes until it has an AOF again', async () => {
+        await lose(cause);
+        for (let i = 0; i < 10; i++) {
+          expect(await ask('INCR n', 'GET n')).toMatch(/^-MISCONF Errors writing to the AOF.* 1$/);
+          await pass(1);
+        }
+        disk.before = () => {};
+        await pass(8);
+        expect(await ask('INCR n')).toBe(':2');
+      });
+
+      test('it accepts them with the AOF turned off', async () => {
+        await lose(cause);
+        expect(await ask('CONFIG SET appendonly no', 'INCR n')).toBe('+OK :2');
+      });
+
+      test('it exits with status 1', async () => {
+        await lose(cause);
+        await ask('SHUTDOWN NOSAVE FORCE');
+        await expect.poll(() => exitCode).toBe(1);
+      });
+    });
   });
 
   test.each(['EIO', 'EFBIG', 'EPERM'])(

@@ -101,6 +101,10 @@ function make(directives: DirectiveOptions = {}): void {
     sleep() {},
     onFatal() {},
     onHealth() {},
+    onRewriting() {},
+    directory: { isDeleted: false, isMoved: false },
+    ownFile: { stamp: undefined },
+    dirty: () => 0,
     scheduleTurn() {},
   });
 }

@@ -10,6 +10,7 @@ import { Config } from '../../../src/server/config/config.js';
 import { nodeFiles } from '../../../src/server/config/node-files.js';
 import { silentLog } from '../../../src/server/log/silent-log.js';
 import { FinalSave } from '../../../src/server/persistence/rdb/final-save.js';
+import { OwnRdbFile } from '../../../src/server/persistence/rdb/own-file.js';
 import { readRdb } from '../../support/rdb-file.js';
 import { setDirective } from '../../support/set-directive.js';
 
@@ -46,6 +47,8 @@ function newSave(delayUs = 0): FinalSave {
     position: () => undefined,
     groupRecord: () => undefined,
     usedBytes: () => 0,
+    ownFile: new OwnRdbFile(config, nodeDisk, log),
+    makeRoom: () => false,
     onSaved() {},
   });
 }

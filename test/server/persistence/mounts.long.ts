@@ -57,6 +57,17 @@ describe.skipIf(lacks(ROOT_NAMESPACES))('a server on a mounted volume', () => {
     expect([await ask(client, 'SAVE'), await ask(client, 'FLUSHDB')]).toEqual(['+OK', '+OK']);
   });
 
+  test('takes the room of a side copy for a BGSAVE, and refuses no write', async () => {
+    const dir = opened.folder();
+    const mount = `mount -t tmpfs -o size=2m none ${dir} && head -c 1500000 /dev/zero >${dir}/dump.rdb.foreign`;
+    const options = ['--appendonly', 'no', '--save', '3600 1', '--rdbcompression', 'no'];
+    const { client, server } = await start(mount, dir, ...options);
+    await ask(client, 'SETRANGE big 1200000 x');
+    await ask(client, 'BGSAVE');
+    await server.logs(/dump.rdb.foreign \(1.43M\) has been deleted.*terminated with success/s);
+    expect(server.output).not.toContain('Background saving error');
+  });
+
   describe('as a replica, with 2 MB of data', () => {
     const EXAMPLE = readFileSync(new URL('../../../deploy/respd.conf', import.meta.url), 'utf8')
       .match(/^(?!bind|dir)\w.*/gm)!
@@ -83,7 +94,7 @@ describe.skipIf(lacks(ROOT_NAMESPACES))('a server on a mounted volume', () => {
         master.call('DEBUG', 'CHANGE-REPL-ID');
         master.call('CLIENT', 'KILL', 'TYPE', 'replica');
       };
-      return { ...replica, dir, forceFullSync, info, isSynced };
+      return { ...replica, dir, forceFullSync, info, isSynced, master };
     }
 
     test('takes no more room after ten full syncs, with the example configuration', async () => {
@@ -96,6 +107,17 @@ describe.skipIf(lacks(ROOT_NAMESPACES))('a server on a mounted volume', () => {
       }
       await expect.poll(usedKb).toBeLessThan(first + 50);
       expect(await info()).toContain('aof_health:ok');
+    });
+
+    test('stays in sync through ten crashes of its master, on a disk of five times the data', async () => {
+      const { dir, info, isSynced, master, run } = await replicate('10m');
+      for (let crash = 0; crash < 10; crash++) {
+        await master.restart({ data: false });
+        for (let i = 0; i < 20; i++) master.call('SET', `k${i}`, randomBytes(100_000));
+        await expect.poll(isSynced).toBe(true);
+      }
+      expect(await info()).toContain('aof_health:ok');
+      expect(String(run(`ls ${dir}`))).toBe('appendonlydir\ndump.rdb\ndump.rdb.before-sync\n');
     });
 
     test('says that its AOF is missing, and what to delete, if kept files leave no room', async () => {

@@ -1,5 +1,5 @@
 /** A server follows its directory when that is renamed. Only Linux can tell a library where it went. */
-import { mkdirSync, readdirSync, realpathSync, renameSync } from 'node:fs';
+import { mkdirSync, readdirSync, realpathSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { nodeDisk } from '../../../src/persistence/disk.js';
@@ -59,9 +59,22 @@ describe.runIf(process.platform === 'linux')('after its directory has been moved
     opened.keep({ close: () => isFile.mockRestore() });
     renameSync(before, after);
     await passSeconds(server, 20);
-    expect(await info()).toMatch(/aof_health:ok\s+aof_faults:0/);
+    expect(await info()).toMatch(/aof_health:moved\s+aof_faults:0/);
     expect(isFile).not.toHaveBeenCalled();
     expect(await ask('SET k v')).toBe('+OK');
+  });
+
+  test.each([
+    ['is moved back', () => renameSync(after, before)],
+    ['is linked to its old path', () => symlinkSync(after, before)],
+  ])('reports that until the directory %s', async (_, repair) => {
+    const { info, server } = await opened.start({ dir: before, appendonly: true, clock: 'manual' });
+    renameSync(before, after);
+    await passSeconds(server, 2);
+    expect(await info()).toContain('aof_health:moved');
+    repair();
+    await passSeconds(server, 2);
+    expect(await info()).toContain('aof_health:ok');
   });
 
   test('saves nodes.conf there', async () => {

@@ -65,7 +65,7 @@ test.each([
 ])('two warnings of "%s" beside %i bytes of copies give %i lines', async (error, bytes, count) => {
   const { copies, dir } = await start({ 'dump.rdb.kept/0001/dump.rdb': bytes });
   const lines: string[] = [];
-  const log = copies.explaining({ ...silentLog, warning: (line) => void lines.push(line) });
+  const log = copies.watching({ ...silentLog, warning: (line) => void lines.push(line) });
   for (let i = 0; i < 2; i++) log.warning(`Write error: ${error}`);
   expect(lines).toHaveLength(count);
   if (count === 3)

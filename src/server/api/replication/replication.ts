@@ -10,6 +10,8 @@ import type { ReplicasApi } from './replicas.js';
 
 /** Sentinels subscribe to this channel on each server that they monitor. */
 export const HELLO_CHANNEL = '__sentinel__:hello';
+/** How the name of that subscriber begins if the Sentinel is a respd. */
+export const OWN_SENTINEL_PREFIX = 'sentinel-respd-';
 
 /**
  * A position in a replication history. RDB files store one, so that a partial resync can follow a

@@ -77,12 +77,14 @@ export const replicationDirectives = {
     },
     { 'flush-before-load': 'flushdb' },
   ),
-  'replica-refuse-empty-master': yesNoOr(['restarted', 'history'], {
+  'replica-refuse-empty-master': yesNoOr(['auto', 'restarted', 'history'], 'auto', {
     about:
-      "Protects a replica's data from a master that has lost it. With restarted, the replica does " +
-      'not sync with a master that has started without any data, and a cluster or Sentinel ' +
-      'promotes it. With history, that also holds for a master that has started from older ' +
-      'files. With yes, it only refuses a full sync that has no keys.',
+      "Protects a replica's data from a master that has lost it. With auto, a cluster or respd's " +
+      'Sentinels promote the replica if the master has started without any data. Otherwise the ' +
+      'replica saves its data as dump.rdb.before-sync, and then syncs. With no, it syncs at once, ' +
+      'as in Redis. With the other values, it stays detached until you decide: with restarted ' +
+      'from a master that has started without any data, with history also from one that has ' +
+      'started from older files, and with yes from one that sends no keys.',
   }),
   'repl-ping-replica-period': integer({ min: 1, max: INT_MAX }, 10, {
     unit: 'seconds',

@@ -60,12 +60,13 @@ export function yesNo(
 /** Declares a boolean directive, off by default, that also takes more keywords. */
 export function yesNoOr<const Word extends string>(
   words: readonly Word[],
+  fallback: NoInfer<Word>,
   facts: DirectiveFacts,
 ): Directive<string, boolean | Word, YesNoNatural | Word> {
-  const { kind } = oneOf<string>(['no', 'yes', ...words], 'no', facts);
+  const { kind } = oneOf<string>(['no', 'yes', ...words], fallback, facts);
   return {
     ...facts,
-    default: 'no',
+    default: fallback,
     kind: {
       ...kind,
       toValue: (stored) => words.find((word) => word === stored) ?? stored === 'yes',

@@ -23,6 +23,7 @@ import { AofError } from '../../../persistence/aof/aof-error.js';
 import { type Digests, FileDigest } from '../../../persistence/aof/file-digest.js';
 import type { PartSizes } from '../../../persistence/aof/load-outcome.js';
 import { type BaseFormat, type Manifest, tempIncrName } from '../../../persistence/aof/manifest.js';
+import type { ManifestStore } from '../../../persistence/aof/manifest-store.js';
 import {
   type AofLatencyEvent,
   AofWriter,
@@ -71,6 +72,10 @@ export interface AppendOnlyParts {
   sleep(ms: number): void;
   /** Durability can no longer be guaranteed: the server must exit with code 1. */
   onFatal(): void;
+  /** The state has become 'on'. */
+  onBegun(): void;
+  /** A rewrite is about to begin. It will replace these files. */
+  onRewriting(store: ManifestStore, manifest: Manifest): void;
   /** The writer's health has changed. */
   onHealth(): void;
   /** The AOF now consists of these files, or of none. */
@@ -109,6 +114,8 @@ export class AppendOnlyFile implements PropagationSink {
   private triedMs = DOUBLE_FIELD;
   /** Whether an attempt at a first base file has failed, and none has succeeded since. */
   hasFirstBaseFailed = false;
+  /** Whether the open file has been deleted, and no other could take its place (supervisor.ts). */
+  hasLostFiles = false;
   readonly checksums: AofChecksums;
 
   constructor(private readonly parts: AppendOnlyParts) {
@@ -173,10 +180,11 @@ export class AppendOnlyFile implements PropagationSink {
 
   /**
    * The sequence number up to which commands are fsynced, for WAITAOF. 0 while there is no base
-   * file, or the files are not trusted.
+   * file, or the files are deleted or not trusted.
    */
   get syncedSequence(): number {
-    return this.state === 'on' && this.writer.health.isTrusted ? this.writer.syncedSequence : 0;
+    const isKept = this.state === 'on' && !this.hasLostFiles;
+    return isKept && this.writer.health.isTrusted ? this.writer.syncedSequence : 0;
   }
 
   // ---- appending
@@ -455,7 +463,10 @@ export class AppendOnlyFile implements PropagationSink {
    */
   beginIncr(then: (hasBegun: boolean) => void): void {
     this.flushAll();
-    if (this.state === 'off') then(this.folder.reread());
+    const { folder } = this;
+    const isKnown = this.state !== 'off' || folder.reread();
+    if (isKnown) this.parts.onRewriting(folder.store, folder.manifest);
+    if (this.state === 'off') then(isKnown);
     else if (this.state === 'waiting') then(this.beginTempIncr());
     else if (this.writer.health.isOk) this.beginNamedIncr(then);
     else {
@@ -621,6 +632,7 @@ export class AppendOnlyFile implements PropagationSink {
   private enterOn(): void {
     this.state = 'on';
     this.hasFirstBaseFailed = false;
+    this.parts.onBegun();
   }
 
   /**

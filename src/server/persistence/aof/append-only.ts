@@ -4,15 +4,23 @@ import type { LockFileParts } from '../../../persistence/lock-file.js';
 import type { AppendOnlyApi, RewriteRequest } from '../../api/append-only.js';
 import type { ClientApi } from '../../api/client.js';
 import { DataLocks } from '../data-locks.js';
+import type { OwnRdbFile } from '../rdb/own-file.js';
+import { AbandonedFile } from './abandoned-file.js';
 import { AppendOnlyFile, type AppendOnlyParts } from './aof.js';
 import { AofRewriter, type BaseWriter } from './rewriter.js';
-import { AofSupervisor } from './supervisor.js';
+import { AofSupervisor, type AofSupervisorParts } from './supervisor.js';
 
 export interface AppendOnlyServiceParts
-  extends Omit<AppendOnlyParts, 'isSaving' | 'locks' | 'onFiles' | 'onProgress' | 'onSwitched'>,
+  extends Omit<
+      AppendOnlyParts,
+      'isSaving' | 'locks' | 'onBegun' | 'onFiles' | 'onProgress' | 'onSwitched'
+    >,
+    Pick<AofSupervisorParts, 'directory' | 'refusesUnloggedWrites'>,
     Pick<LockFileParts, 'address'> {
   readonly base: BaseWriter;
-  isDirDeleted(): boolean;
+  readonly ownFile: OwnRdbFile;
+  /** The total number of changes since the start. */
+  dirty(): number;
   /** Schedules the end-of-turn processing. */
   scheduleTurn(): void;
 }
@@ -22,6 +30,7 @@ export class AppendOnly implements AppendOnlyApi {
   readonly rewriter: AofRewriter;
   readonly supervisor: AofSupervisor;
   readonly locks: DataLocks;
+  readonly abandoned: AbandonedFile;
 
   constructor(private readonly parts: AppendOnlyServiceParts) {
     const { base, config, propagation } = parts;
@@ -32,6 +41,7 @@ export class AppendOnly implements AppendOnlyApi {
       randomHex: (bytes) => randomBytes(bytes).toString('hex'),
       store: () => this.file.folder.storeIn(undefined),
       isReplaced: () => this.supervisor.isReplaced(),
+      mayLoadUnusedAof: () => this.abandoned.hasRecord,
       onLost: (message) => this.file.fatal(message),
     });
     // Hooks run in order: lock, switch the AOF on or off, unlock.
@@ -42,6 +52,10 @@ export class AppendOnly implements AppendOnlyApi {
       ...parts,
       locks: this.locks,
       isSaving: () => base.isBusy,
+      onBegun: () => {
+        this.abandoned.aofBegan();
+        parts.onHealth();
+      },
       onFiles: (files) => this.supervisor.follow(files),
       onHealth: () => {
         this.supervisor.healthChanged();
@@ -63,7 +77,18 @@ export class AppendOnly implements AppendOnlyApi {
       rescueName: () => this.supervisor.rescueName(),
     });
     this.supervisor = new AofSupervisor({ ...parts, aof: this.file, rewriter: this.rewriter });
+    this.abandoned = new AbandonedFile({
+      ...parts,
+      disk: parts.files,
+      store: () => this.file.folder.storeIn(undefined),
+      isAofCurrent: () => this.isCurrent,
+    });
     config.onChange(['appendonly'], () => void this.unlockIfUnused());
+  }
+
+  /** Whether the AOF in `dir` has all writes. */
+  get isCurrent(): boolean {
+    return this.file.state === 'on' && ['ok', 'moved'].includes(this.supervisor.state);
   }
 
   private get needsLock(): boolean {
@@ -94,10 +119,13 @@ export class AppendOnly implements AppendOnlyApi {
   cron(isSecond: boolean): void {
     this.file.cron(isSecond);
     this.rewriter.cron();
-    if (!isSecond) return;
-    this.unlockIfUnused();
-    this.locks.check();
-    this.supervisor.check();
+    if (isSecond) {
+      this.unlockIfUnused();
+      this.locks.check();
+      this.supervisor.check();
+    }
+    // The rewriter and the supervisor both decide whether the AOF is 'missing'.
+    this.parts.onHealth();
   }
 
   /**
@@ -105,15 +133,15 @@ export class AppendOnly implements AppendOnlyApi {
    * for the older file.
    */
   touch(inBackground: boolean): void {
-    const { folder, state } = this.file;
+    const { folder } = this.file;
     const last = folder.manifest.parts.at(-1);
-    if (state !== 'on' || this.supervisor.state !== 'ok' || last === undefined) return;
+    if (!this.isCurrent || last === undefined) return;
     const path = folder.store.path(last.name);
     try {
       if (inBackground) this.parts.files.touchLater?.(path);
       else this.parts.files.touch(path);
     } catch {
-      // Harmless: the next startup only logs a warning.
+      // Harmless: the next startup only logs a warning, and keeps a side copy.
     }
   }
 

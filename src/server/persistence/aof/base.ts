@@ -131,7 +131,7 @@ export class AofBase implements BaseWriter {
   private saveRdb(path: string, like: string | undefined): string | undefined {
     try {
       const { disk, keyspace } = this.parts;
-      saveRdbFile(disk, path, keyspace, rdbSettings(this.parts, true), like);
+      saveRdbFile(disk, path, keyspace, rdbSettings(this.parts, true), { like });
       return undefined;
     } catch (error) {
       if (!(error instanceof SaveError)) throw error;

@@ -12,13 +12,14 @@
  *     deleted      continue                 a rescue (rescue.ts)          the same
  *     displaced    go to the open file      a warning                     a rescue
  *
- * A rescue that fails is only a warning, because Redis has none.
+ * If the rescue fails, or `dir` is deleted too, no file gets the writes. The AOF is then 'missing'.
  */
 import { join } from 'node:path';
 import type { AofHealth, AofHealthState } from '../../../persistence/aof/health.js';
 import type { Disk } from '../../../persistence/disk.js';
 import type { Config } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
+import type { DataDirectory } from '../data-directory.js';
 import type { AppendOnlyFile } from './aof.js';
 import { AofFileWatch, type Finding, type WatchedFiles } from './file-watch.js';
 import { newRescueName } from './rescue.js';
@@ -30,8 +31,9 @@ export interface AofSupervisorParts {
   readonly files: Disk;
   readonly log: Log;
   readonly rewriter: AofRewriter;
-  /** Whether `dir` has been deleted, even if another directory has its name now. */
-  isDirDeleted(): boolean;
+  readonly directory: Pick<DataDirectory, 'isDeleted' | 'isMoved'>;
+  /** As in ServerOptions. */
+  readonly refusesUnloggedWrites: boolean;
 }
 
 const CONSEQUENCES: Readonly<Record<Exclude<AofHealthState, 'ok'>, string>> = {
@@ -40,9 +42,9 @@ const CONSEQUENCES: Readonly<Record<Exclude<AofHealthState, 'ok'>, string>> = {
   rebuilding: 'It is being rewritten from memory.',
 };
 
-const MISSING =
-  "AOF health is 'missing': its first base file could not be written. No write is being logged, " +
-  'and a restart would load older data. The server keeps trying.';
+const NO_BASE = 'Its first base file could not be written';
+const NO_FILES =
+  'Its files have been deleted, and no new ones could be written in the data directory';
 
 const DIR_REPLACED =
   'The data directory has been deleted and replaced, and the files in the new one lack the latest ' +
@@ -64,18 +66,24 @@ export class AofSupervisor {
   }
 
   /**
-   * `aof_health`. Writes are accepted in its two additional states.
+   * `aof_health`, which has three more states than the writer:
+   * 'missing': no file gets the writes.
    * 'replaced': the AOF can be written, but a restart would not load it.
-   * 'missing': there is no AOF of this data set, because its first base file has failed.
+   * 'moved': the AOF is complete, but `dir` is no longer where the configuration names it.
    */
-  get state(): AofHealthState | 'replaced' | 'missing' {
+  get state(): AofHealthState | 'missing' | 'replaced' | 'moved' {
     if (!this.health.isOk) return this.health.state;
-    if (this.isMissing) return 'missing';
-    return this.finding !== undefined || this.isRescued ? 'replaced' : 'ok';
+    if (this.whyMissing !== undefined) return 'missing';
+    if (this.finding !== undefined || this.isRescued) return 'replaced';
+    return this.parts.directory.isMoved ? 'moved' : 'ok';
   }
 
-  private get isMissing(): boolean {
-    return this.parts.aof.hasFirstBaseFailed && this.parts.config.values.appendonly;
+  /** Why no file gets the writes, although `appendonly` is on. */
+  get whyMissing(): string | undefined {
+    const { aof, config } = this.parts;
+    if (!config.values.appendonly) return undefined;
+    if (aof.hasFirstBaseFailed) return NO_BASE;
+    return aof.hasLostFiles ? NO_FILES : undefined;
   }
 
   private get isRescued(): boolean {
@@ -83,11 +91,14 @@ export class AofSupervisor {
     return (this.watch.watched?.store.dirname ?? appenddirname) !== appenddirname;
   }
 
-  /** Whether no file has the writes. After a failure, only a shutdown tries again. */
   get needsRescue(): boolean {
+    return this.isDeleted && this.hasDir;
+  }
+
+  /** Whether no file has the writes, and the AOF cannot be rebuilt in place. */
+  private get isDeleted(): boolean {
     const kind = this.finding?.kind;
-    const isLost = kind === 'deleted' || (kind === 'incomplete' && this.isRescued);
-    return isLost && !this.parts.rewriter.hasFailed && this.hasDir;
+    return kind === 'deleted' || (kind === 'incomplete' && this.isRescued);
   }
 
   /** Checks at once whether the open AOF is not the one in `appenddirname`. */
@@ -100,6 +111,7 @@ export class AofSupervisor {
   follow(files: WatchedFiles | undefined): void {
     this.watch.follow(files);
     this.finding = undefined;
+    if (files === undefined) this.parts.aof.hasLostFiles = false;
   }
 
   healthChanged(): void {
@@ -119,18 +131,25 @@ export class AofSupervisor {
   /** Called once a second. */
   check(): void {
     this.markIfDistrusted();
+    if (this.finding !== undefined || this.parts.aof.hasLostFiles) this.inspect();
+    else this.watch.check(() => this.inspect());
     this.logMissing();
-    if (this.finding === undefined) this.watch.check(() => this.inspect());
-    else this.inspect();
   }
 
   private logMissing(): void {
-    const { isMissing, parts } = this;
+    const { parts, whyMissing } = this;
+    const isMissing = whyMissing !== undefined;
     if (isMissing === this.wasMissing) return;
     this.wasMissing = isMissing;
     if (isMissing) {
-      this.health.faults++;
-      parts.log.warning(MISSING);
+      // `found` has counted deleted files.
+      if (whyMissing === NO_BASE) this.health.faults++;
+      const effect = parts.refusesUnloggedWrites
+        ? 'As a master, the server refuses writes'
+        : 'No write is logged';
+      parts.log.warning(
+        `AOF health is 'missing': ${whyMissing}. ${effect} until it has written a new AOF. It keeps trying.`,
+      );
     } else if (parts.aof.isOn) parts.log.notice(`AOF health is '${this.state}' again.`);
   }
 
@@ -146,10 +165,11 @@ export class AofSupervisor {
   }
 
   private found(finding: Finding | undefined): void {
-    const { aof, log } = this.parts;
+    const { aof, log, rewriter } = this.parts;
     const isNew = finding?.kind !== this.finding?.kind;
-    const wasOk = this.state === 'ok';
+    const wasOk = ['ok', 'moved'].includes(this.state);
     this.finding = finding;
+    aof.hasLostFiles = this.isDeleted && (rewriter.hasFailed || !this.hasDir);
     const isStuck = finding?.kind === 'deleted' && !this.health.isOk && this.hasDir;
     if (finding === undefined) {
       if (isNew) log.notice("The AOF's files are in place again.");
@@ -159,6 +179,7 @@ export class AofSupervisor {
       aof.writer.release();
     } else if (isNew) {
       if (wasOk) this.health.faults++;
+      if (aof.hasLostFiles) return;
       log.warning(
         `AOF health is '${this.state}': ${finding.reason}. Writes are not refused, but a ` +
           'restart loads the files as they are now. The next rewrite replaces those with the ' +
@@ -212,8 +233,8 @@ export class AofSupervisor {
 
   /** False if `dir` is another directory by now, with data files of its own. Redis cannot save there either. */
   allowsFinalSave(): boolean {
-    const { aof, config, files, isDirDeleted, log } = this.parts;
-    if (!isDirDeleted() || !this.isReplaced()) return true;
+    const { aof, config, directory, files, log } = this.parts;
+    if (!directory.isDeleted || !this.isReplaced()) return true;
     const { dbfilename, dir } = config.values;
     if (
       !files.isFile(join(dir, dbfilename)) &&
@@ -248,6 +269,16 @@ export class AofSupervisor {
     if (rewriter.rewriteNow() && this.isUsable) return true;
     if (isUsable) log.warning('The rescue has failed, so a restart may lack the latest writes.');
     return isUsable;
+  }
+
+  /** At the exit. @returns false if that loses writes which were meant to be logged */
+  finish(): boolean {
+    const { log, refusesUnloggedWrites } = this.parts;
+    if (!refusesUnloggedWrites) return true;
+    this.inspect();
+    const why = this.whyMissing;
+    if (why !== undefined) log.warning(`Exiting although the AOF lacks writes: ${why}.`);
+    return why === undefined;
   }
 
   private get isUsable(): boolean {

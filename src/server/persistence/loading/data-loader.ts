@@ -4,9 +4,11 @@
  *
  * If `appendonly` is on and there is an RDB file but no AOF yet, the AOF is created from that file
  * (aof/first-base.ts). Redis starts empty in that case, and its next save destroys the data.
+ *
+ * If the last server has abandoned the configured file (aof/abandoned-file.ts), the other one is loaded.
+ * Otherwise, an other file that is newer is kept as a side copy.
  */
 
-import { join } from 'node:path';
 import { AofError } from '../../../persistence/aof/aof-error.js';
 import type { Digests } from '../../../persistence/aof/file-digest.js';
 import type { PartSizes } from '../../../persistence/aof/load-outcome.js';
@@ -17,8 +19,11 @@ import { fileErrorText } from '../../../text/system-error.js';
 import type { JsonWritersApi, LoadingApi } from '../../api/loading.js';
 import type { LoadedHistory } from '../../api/replication/replication.js';
 import { LoadError } from '../../startup-errors.js';
+import type { AbandonedFile } from '../aof/abandoned-file.js';
 import { FirstBase } from '../aof/first-base.js';
 import { rescueWarnings } from '../aof/rescue.js';
+import type { OwnRdbFile } from '../rdb/own-file.js';
+import type { SideCopies } from '../side-copies.js';
 import { type AofLoadingParts, type AofOnDisk, AofSource } from './aof-source.js';
 import { leftOutText } from './left-out.js';
 import type { Loading, LoadOutcome, LoadSource } from './loading.js';
@@ -27,6 +32,8 @@ import { openRdbFile } from './rdb-source.js';
 /** The AOF operations that loading needs. */
 export interface AofToLoad {
   readonly files: Disk;
+  /** @returns an error message if another server is using the AOF */
+  lock(): string | undefined;
   /** Flushes pending commands before the files are read again. */
   flush(): void;
   /**
@@ -43,7 +50,12 @@ export interface AofToLoad {
 export interface DataLoaderParts extends AofLoadingParts {
   readonly loading: Loading;
   readonly aof: AofToLoad;
+  readonly abandoned: AbandonedFile;
+  readonly ownFile: OwnRdbFile;
+  readonly side: SideCopies;
   history(): LoadedHistory;
+  /** Deletes what a failed load has left in memory. */
+  discardData(): void;
   /** Sets the data files aside. @returns an error message, which has been logged, or undefined */
   keepFiles(): string | undefined;
   /** Counts the changes replayed from the AOF as unsaved, since no RDB file has them. */
@@ -56,11 +68,17 @@ interface Failure {
   readonly reason: string;
 }
 
+/** Undefined if a shutdown has interrupted the load. */
+type Outcome = LoadOutcome | undefined;
+
+const NOT_LOADED: LoadOutcome = { kind: 'failed', reason: 'Nothing has been loaded.' };
 const NAME_TAKEN: ReadonlySet<string> = new Set(['ENOTDIR', 'EISDIR']);
 
 export class DataLoader implements LoadingApi {
   jsonWriters: JsonWritersApi | undefined = undefined;
   warning: string | undefined = undefined;
+  /** The first file of the AOF that `warning` is about, until that AOF has been kept. */
+  private doubted: string | undefined = undefined;
 
   constructor(private readonly parts: DataLoaderParts) {}
 
@@ -85,41 +103,101 @@ export class DataLoader implements LoadingApi {
   }
 
   private async findAndLoad(): Promise<boolean> {
-    const { config, log } = this.parts.rdb;
-    const { appendonly, 'keep-previous-files': keepsFiles } = config.values;
-    for (const text of rescueWarnings(this.parts.aof.files, config.values)) log.warning(text);
+    const { abandoned, aof, ownFile, rdb } = this.parts;
+    const { config, log } = rdb;
+    const { appendonly } = config.values;
+    for (const text of rescueWarnings(aof.files, config.values)) log.warning(text);
+    ownFile.adopt();
     // A corrupt manifest is reported even if the AOF is disabled.
     const onDisk = this.find(appendonly);
     if (!('manifest' in onDisk)) throw new LoadError(onDisk.reason, undefined);
-    const leftOut = this.leftOut(onDisk);
-    const failure = leftOut !== undefined && keepsFiles ? this.parts.keepFiles() : undefined;
-    if (failure !== undefined) throw new LoadError(failure, undefined);
-    const outcome = await this.loadFirst(onDisk);
+    const isAbandoned = abandoned.find(onDisk.manifest) === (appendonly ? 'aof' : 'rdb');
+    let outcome = isAbandoned ? await this.loadOther(onDisk, appendonly) : NOT_LOADED;
+    if (outcome?.kind === 'failed') outcome = await this.loadConfigured(onDisk, appendonly);
     if (outcome?.kind === 'failed') throw new LoadError(outcome.reason, outcome.lastWords);
     if (outcome === undefined) return false;
-    if (leftOut !== undefined) log.warning(leftOut);
-    this.parts.aof.resume();
+    aof.resume();
     return true;
   }
 
-  private loadFirst(onDisk: AofOnDisk): Promise<LoadOutcome | undefined> {
-    const { appendonly } = this.parts.rdb.config.values;
-    const hasAof = appendonly && !onDisk.manifest.isEmpty;
-    if (hasAof) this.parts.history().source = 'aof';
+  private async loadConfigured(onDisk: AofOnDisk, appendonly: boolean): Promise<Outcome> {
+    const { keepFiles, rdb, side } = this.parts;
+    const leftOut = this.leftOut(onDisk, appendonly);
+    if (leftOut !== undefined) {
+      const failure = rdb.config.values['keep-previous-files'] ? keepFiles() : undefined;
+      if (failure !== undefined) return { kind: 'failed', reason: failure };
+      if (appendonly) side.keepRdb(this.rdbPath);
+      // Nothing overwrites the single file of Redis before 7.0.
+      else if (!onDisk.manifest.isEmpty)
+        side.keepAof('unloaded_aof', onDisk.store, onDisk.manifest);
+    }
+    const outcome = await this.loadFirst(onDisk, appendonly);
+    if (leftOut !== undefined && outcome !== undefined && outcome.kind !== 'failed')
+      rdb.log.warning(leftOut);
+    return outcome;
+  }
+
+  private loadFirst(onDisk: AofOnDisk, appendonly: boolean): Promise<Outcome> {
     if (!appendonly) return this.loadRdb();
-    return hasAof ? this.loadAof(onDisk) : this.createAof(onDisk);
+    return onDisk.manifest.isEmpty ? this.createAof(onDisk) : this.loadAof(onDisk);
+  }
+
+  /** Loads the file that `appendonly` does not name. After a failure, the other can still be loaded. */
+  private async loadOther(onDisk: AofOnDisk, appendonly: boolean): Promise<Outcome> {
+    const { config, log } = this.parts.rdb;
+    const { appenddirname, dbfilename } = config.values;
+    const [other, named] = appendonly ? [dbfilename, appenddirname] : [appenddirname, dbfilename];
+    log.warning(
+      `Loading ${other} instead of ${named}: it has the writes since CONFIG SET appendonly ` +
+        `${appendonly ? 'no' : 'yes'}, which is not in the configuration.`,
+    );
+    const outcome = await (appendonly ? this.replaceAof(onDisk) : this.loadUnusedAof());
+    if (outcome?.kind !== 'failed') return outcome;
+    log.warning(`${other} can't be loaded, so ${named} is loaded after all.`);
+    this.parts.discardData();
+    this.parts.history().source = undefined;
+    return outcome;
+  }
+
+  private replaceAof(onDisk: AofOnDisk): Promise<Outcome> {
+    this.parts.side.keepAof('unloaded_aof', onDisk.store, onDisk.manifest);
+    return this.createAof({ ...onDisk, manifest: onDisk.manifest.withIncrRewritten(0) });
+  }
+
+  /** The load may truncate the AOF, so no other server may be writing to it. */
+  private async loadUnusedAof(): Promise<Outcome> {
+    const { abandoned, aof, countChanges, rdb } = this.parts;
+    const refusal = aof.lock();
+    if (refusal !== undefined) rdb.log.warning(refusal);
+    const onDisk = refusal === undefined ? this.find(true) : undefined;
+    if (onDisk === undefined || !('manifest' in onDisk)) return NOT_LOADED;
+    const outcome = await this.replay(this.aofSource(onDisk), onDisk);
+    if (outcome === undefined || outcome.kind === 'failed') return outcome;
+    // The RDB file may lack the base file's data too.
+    countChanges(1);
+    abandoned.loadedAofInstead();
+    return outcome;
   }
 
   /** The warning if the older of the RDB file and the AOF is to be loaded. */
-  private leftOut({ changedMs: aofMs, files, manifest }: AofOnDisk): string | undefined {
-    const { appenddirname, appendfilename, appendonly, dbfilename } = this.parts.rdb.config.values;
+  private leftOut(onDisk: AofOnDisk, appendonly: boolean): string | undefined {
+    const { changedMs: aofMs, files, manifest } = onDisk;
+    const { appenddirname, appendfilename, dbfilename } = this.parts.rdb.config.values;
     const rdbMs = files.changedMs(this.rdbPath);
     if (appendonly && manifest.isEmpty) return undefined;
     const aof = manifest.isEmpty ? appendfilename : appenddirname;
     return leftOutText(appendonly, { rdbFile: dbfilename, aof, rdbMs, aofMs });
   }
 
+  /** A rewrite makes the loaded meaning of JSON commands final, so an AOF in doubt is kept first. */
+  beforeRewrite(store: ManifestStore, manifest: Manifest): void {
+    if (this.doubted === undefined || this.doubted !== manifest.parts[0]?.name) return;
+    this.doubted = undefined;
+    this.parts.side.keepAof('before_rewrite', store, manifest);
+  }
+
   reloadRdb(replaces: boolean, mayWait: boolean): boolean | Promise<boolean> {
+    this.parts.ownFile.adopt();
     const source = openRdbFile(this.parts.rdb, this.rdbPath, { replaces });
     return 'kind' in source ? false : this.reload(source, mayWait, ['loaded']);
   }
@@ -155,23 +233,32 @@ export class DataLoader implements LoadingApi {
     return 'then' in outcome ? outcome.then(isGood) : isGood(outcome);
   }
 
-  private async loadRdb(): Promise<LoadOutcome | undefined> {
+  private async loadRdb(): Promise<Outcome> {
     const source = openRdbFile(this.parts.rdb, this.rdbPath, { history: this.parts.history() });
     return 'kind' in source ? source : this.parts.loading.run(source);
   }
 
-  private async loadAof(onDisk: AofOnDisk): Promise<LoadOutcome | undefined> {
+  private async replay(source: AofSource, { manifest }: AofOnDisk): Promise<Outcome> {
     const { loading, rdb } = this.parts;
     const began = rdb.clock.micros();
-    const source = this.aofSource(onDisk);
+    this.parts.history().source = 'aof';
     const outcome = await loading.run(source);
     if (outcome === undefined || outcome.kind === 'failed') return outcome;
     this.parts.countChanges(source.changes);
     this.warning = source.writers.warning;
+    if (this.warning !== undefined) this.doubted = manifest.parts[0]!.name;
     this.parts.history().group = source.group;
     if (source.position !== undefined) this.parts.history().isAt(source.position);
     const seconds = (rdb.clock.micros() - began) / 1e6;
     rdb.log.notice(`DB loaded from append only file: ${seconds.toFixed(3)} seconds`);
+    return outcome;
+  }
+
+  private async loadAof(onDisk: AofOnDisk): Promise<Outcome> {
+    const { rdb } = this.parts;
+    const source = this.aofSource(onDisk);
+    const outcome = await this.replay(source, onDisk);
+    if (outcome === undefined || outcome.kind === 'failed') return outcome;
     const sizes = { total: source.totalBytes, base: source.baseBytes };
     const failure = this.openAof(onDisk.manifest, sizes, source.digests);
     // While keys are in doubt, the user may want to load these files again.
@@ -183,7 +270,7 @@ export class DataLoader implements LoadingApi {
   }
 
   /** Creates the AOF, from the RDB file if there is one. */
-  private async createAof({ files, manifest, store }: AofOnDisk): Promise<LoadOutcome | undefined> {
+  private async createAof({ files, manifest, store }: AofOnDisk): Promise<Outcome> {
     const { loading, rdb } = this.parts;
     const base = new FirstBase(files, store, this.rdbPath, manifest);
     const source = openRdbFile(rdb, this.rdbPath, { base, history: this.parts.history() });
@@ -191,9 +278,9 @@ export class DataLoader implements LoadingApi {
     if (outcome === undefined || outcome.kind === 'failed') return outcome;
     if (outcome.kind === 'nothing')
       return this.openAof(manifest, { total: 0, base: 0 }, new Map()) ?? outcome;
-    rdb.log.notice(
-      `No AOF exists yet. Creating one from ${rdb.config.values.dbfilename}, as ${base.name}`,
-    );
+    const what =
+      manifest.history.length === 0 ? 'No AOF exists yet. Creating one' : 'Creating a new AOF';
+    rdb.log.notice(`${what} from ${rdb.config.values.dbfilename}, as ${base.name}`);
     return this.openAof(base.manifest, base.sizes, base.digests) ?? outcome;
   }
 
@@ -243,8 +330,6 @@ export class DataLoader implements LoadingApi {
   }
 
   private get rdbPath(): string {
-    const { values } = this.parts.rdb.config;
-    // As in Redis, the empty name is a file that never exists. `join` would make it the directory.
-    return values.dbfilename && join(values.dir, values.dbfilename);
+    return this.parts.ownFile.path;
   }
 }

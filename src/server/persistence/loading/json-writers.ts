@@ -176,8 +176,8 @@ export class JsonWriters implements JsonWritersApi {
     return (
       `Check these JSON keys: ${keys.join(', ')}. Servers disagree on commands that changed them, and the AOF ` +
       `does not show which server wrote those. They were loaded as with 'json-replay-dialect ${loaded}'. If they ` +
-      `are wrong, restart with 'json-replay-dialect ${alternative}' before the AOF is ` +
-      'rewritten. Once they are right, run BGREWRITEAOF. See docs/json.md.'
+      `are wrong, restart with 'json-replay-dialect ${alternative}'. Once they are right, run ` +
+      'BGREWRITEAOF. The first rewrite keeps a copy of this AOF. See docs/json.md.'
     );
   }
 }

@@ -1,7 +1,7 @@
 /**
  * The startup warning for when the RDB file or AOF that was not loaded is newer than the one that
  * was: for example, a backup has been restored, or `appendonly` has been turned off. The next save
- * or rewrite would replace that file, so the operator must be told at once.
+ * or rewrite replaces that file, so the start also keeps it as a side copy.
  */
 
 export interface FoundData {

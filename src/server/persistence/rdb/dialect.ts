@@ -3,8 +3,7 @@
  * AOF or a replication stream. Some JSON commands mean different things on different servers.
  */
 import type { Disk } from '../../../persistence/disk.js';
-import { RDB_HEADER_BYTES, RdbOpcode } from '../../../persistence/rdb/format.js';
-import { RdbInput, StringSlot } from '../../../persistence/rdb/input.js';
+import { readAuxFields } from '../../../persistence/rdb/aux-fields.js';
 import { isAtLeast } from '../../../platform/version.js';
 import { JSON_DIALECTS, type JsonDialect } from '../../config/directives/encoding.js';
 
@@ -17,8 +16,6 @@ const FIELD = 'respd-json-dialect';
 const PROVEN_FIELD = 'respd-json-dialect-proven';
 /** The `redis-ver` in respd's files, whatever `redis-version` is. */
 export const OWN_VERSION = '7.2.6';
-/** More than the header and AUX fields of respd's files. */
-const HEAD_BYTES = 1024;
 
 export function dialectAuxFields(dialect: JsonDialect, isProven: boolean): [string, string][] {
   if (dialect === 'respd') return [];
@@ -38,23 +35,8 @@ export class DialectReader {
   /** Reads the AUX fields at the start of an RDB file. A missing or damaged file has none. */
   static ofFile(disk: Disk, path: string): DialectReader {
     const reader = new DialectReader();
-    const head = Buffer.alloc(HEAD_BYTES);
-    const slot = new StringSlot();
-    let fd: number | undefined;
-    try {
-      fd = disk.open(path, 'read');
-      const input = RdbInput.of(head, 0, disk.read(fd, head, 0, HEAD_BYTES, RDB_HEADER_BYTES));
-      const text = (): string => {
-        input.string(slot);
-        return Buffer.from(slot.view()).toString('latin1');
-      };
-      while (input.byte() === RdbOpcode.Aux) reader.take(text(), text());
-      return reader;
-    } catch {
-      return new DialectReader();
-    } finally {
-      if (fd !== undefined) disk.close(fd);
-    }
+    for (const [name, value] of readAuxFields(disk, path)) reader.take(name, value);
+    return reader;
   }
 
   take(name: string, value: string): void {

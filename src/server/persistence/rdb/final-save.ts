@@ -13,11 +13,15 @@ import type { SaveAnswer } from '../../../persistence/snapshot/frames.js';
 import { SaveWorker } from '../../../persistence/snapshot/save-worker.js';
 import type { SnapshotSink } from '../../../persistence/snapshot/sink.js';
 import { Snapshot } from '../../../persistence/snapshot/snapshot.js';
+import type { OwnRdbFile } from './own-file.js';
 import { saveErrorText } from './save-errors.js';
 import { type RdbSettingsParts, rdbFormat } from './settings.js';
 
 export interface FinalSaveParts extends RdbSettingsParts {
   readonly disk: Disk;
+  readonly ownFile: OwnRdbFile;
+  /** As in SideCopies. */
+  makeRoom(failure: string): boolean;
   /** Called after the RDB file has been replaced. */
   onSaved(): void;
 }
@@ -42,7 +46,7 @@ export class FinalSave {
 
   /** @returns whether the save succeeded. A failure is logged. */
   async run(): Promise<boolean> {
-    const { config, log } = this.parts;
+    const { config, log, makeRoom, ownFile } = this.parts;
     config.fileGuard?.beforeWrite('dbfilename');
     const { dbfilename, dir } = config.values;
     const worker = this.open();
@@ -51,10 +55,12 @@ export class FinalSave {
     this.worker = undefined;
     this.onProgress?.(1);
     if ('bytes' in answer) {
+      ownFile.replaced(answer.replacement);
       log.notice('DB saved on disk');
       this.parts.onSaved();
       return true;
     }
+    if (makeRoom(answer.why)) return this.run();
     log.warning(saveErrorText(answer.step, answer.why, worker.temporaryName, dbfilename, dir));
     return false;
   }
@@ -74,6 +80,7 @@ export class FinalSave {
         directory: values.dir,
         temporary: ['temp-', '.rdb'],
         name: values.dbfilename,
+        ownStamp: this.parts.ownFile.stamp,
         compresses: values.rdbcompression,
         sums: values.rdbchecksum,
         syncs: values['rdb-save-incremental-fsync'],

@@ -11,6 +11,7 @@ import type { Disk } from '../../../persistence/disk.js';
 import { SaveError, saveRdbFile } from '../../../persistence/rdb/save-file.js';
 import type { BackgroundSave } from '../../api/persistence.js';
 import { SIGUSR1, type SnapshotEnd, type Snapshots } from '../snapshots.js';
+import type { OwnRdbFile } from './own-file.js';
 import { saveErrorText } from './save-errors.js';
 import {
   type RdbSettingsParts,
@@ -27,13 +28,16 @@ const TEMPORARY = ['temp-', '.rdb'] as const;
 
 export interface RdbSavesParts extends RdbSettingsParts {
   readonly disk: Disk;
+  readonly ownFile: OwnRdbFile;
   readonly snapshots: Snapshots;
+  /** As in SideCopies. */
+  makeRoom(failure: string): boolean;
   /** Total number of changes since startup. */
   dirty(): number;
   /** Called when `refusesWrites` may have changed. */
   onStatus(): void;
-  /** Called after the RDB file has been replaced. */
-  onSaved(inBackground: boolean): void;
+  /** Called after the RDB file has been replaced. @param dirty the counter at the cut */
+  onSaved(inBackground: boolean, dirty: number): void;
 }
 
 export class RdbSaves {
@@ -90,16 +94,18 @@ export class RdbSaves {
 
   /** SAVE: blocks the server. @returns whether it succeeded */
   save(settings: RdbSettingsParts = this.parts): boolean {
-    const { config, disk, keyspace, log } = this.parts;
+    const { config, disk, keyspace, log, makeRoom, ownFile } = this.parts;
     const { values } = config;
     this.saves++;
     config.fileGuard?.beforeWrite('dbfilename');
     const path = join(values.dir, values.dbfilename);
     try {
-      saveRdbFile(disk, path, keyspace, rdbSettings(settings, false));
+      const job = { ownStamp: ownFile.stamp };
+      ownFile.replaced(saveRdbFile(disk, path, keyspace, rdbSettings(settings, false), job));
     } catch (error) {
       if (!(error instanceof SaveError)) throw error;
       const { step, temporary, why } = error;
+      if (makeRoom(why)) return this.save(settings);
       log.warning(saveErrorText(step, why, temporary, values.dbfilename, values.dir));
       return false;
     }
@@ -212,7 +218,7 @@ export class RdbSaves {
         directory: values.dir,
         temporary: TEMPORARY,
         ...(isRdbFile
-          ? { name: values.dbfilename }
+          ? { name: values.dbfilename, ownStamp: this.parts.ownFile.stamp }
           : { like: join(values.dir, values.dbfilename) }),
         syncs: values['rdb-save-incremental-fsync'],
         onEnd: (end) => {
@@ -229,16 +235,21 @@ export class RdbSaves {
 
   /** @param dirty the `dirty` counter at the cut */
   private ended(end: SnapshotEnd, dirty: number): void {
-    const { config, log } = this.parts;
+    const { config, log, makeRoom, ownFile } = this.parts;
     this.lastSeconds = this.secondsSince(end.startedMs);
     this.lastCopiedBytes = end.copiedBytes;
     switch (end.kind) {
       case 'saved':
+        ownFile.replaced(end.replacement);
         log.notice('DB saved on disk');
         log.notice('Background saving terminated with success');
         this.saved(Math.max(this.savedDirty, dirty), true);
         break;
       case 'failed':
+        if (makeRoom(end.why)) {
+          this.isScheduled = true;
+          break;
+        }
         log.warning(
           saveErrorText(
             end.step,
@@ -264,7 +275,7 @@ export class RdbSaves {
     this.lastSaveMs = clock.now();
     this.savedAtMs = clock.monotonicNow();
     this.setStatus(true);
-    this.parts.onSaved(inBackground);
+    this.parts.onSaved(inBackground, dirty);
   }
 
   private mayRetry(): boolean {

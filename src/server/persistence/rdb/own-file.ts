@@ -1,0 +1,43 @@
+/**
+ * Remembers which RDB file the server has found at its start, or saved since. A save overwrites only
+ * that one, and keeps any other as a side copy (persistence/rdb/replace-file.ts).
+ */
+import { join } from 'node:path';
+import type { Disk } from '../../../persistence/disk.js';
+import type { Replacement } from '../../../persistence/rdb/replace-file.js';
+import { orNone } from '../../../platform/or-none.js';
+import type { Config } from '../../api/config.js';
+import type { Log } from '../../api/log.js';
+
+export class OwnRdbFile {
+  /** Undefined if the server loads no files, or no other process can see its disk. */
+  stamp: string | undefined = undefined;
+
+  constructor(
+    private readonly config: Config,
+    private readonly disk: Disk,
+    private readonly log: Log,
+  ) {
+    config.onChange(['dir', 'dbfilename'], () => {
+      if (this.stamp !== undefined) this.adopt();
+      return undefined;
+    });
+  }
+
+  get path(): string {
+    const { dbfilename, dir } = this.config.values;
+    // As in Redis, the empty name is a file that never exists. `join` would make it the directory.
+    return dbfilename && join(dir, dbfilename);
+  }
+
+  /** Takes the present file as the server's own. If it cannot be examined, its load reports that. */
+  adopt(): void {
+    [this.stamp] = orNone(() => [this.disk.stampOf?.(this.path)]);
+  }
+
+  replaced(replacement: Replacement | undefined): void {
+    if (replacement === undefined) return;
+    this.stamp = replacement.stamp;
+    if (replacement.warning !== undefined) this.log.warning(replacement.warning);
+  }
+}
