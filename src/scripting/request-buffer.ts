@@ -6,6 +6,7 @@
  *
  * Allocates only to grow; guarded by `npm run bench`.
  */
+import { borrowBuffer, returnBuffer } from '../datastructs/memory/buffer-pool.js';
 import { withView } from '../datastructs/memory/views.js';
 import { Args } from '../resp/args.js';
 import { formatDouble } from '../text/double.js';
@@ -28,7 +29,7 @@ export class RequestBuffer {
   /** @param format for numbers other than safe integers */
   constructor(private readonly format: (n: number) => string = formatDouble) {
     this.args = new Args(
-      withView(Buffer.allocUnsafeSlow(START_BYTES)),
+      withView(borrowBuffer(START_BYTES)),
       new Int32Array(START_COUNT),
       new Int32Array(START_COUNT),
       new Int32Array(START_COUNT),
@@ -40,7 +41,8 @@ export class RequestBuffer {
     this.args.count = 0;
     this.end = 0;
     if (this.args.buf.length > KEEP_BYTES) {
-      this.args.buf = withView(Buffer.allocUnsafeSlow(START_BYTES));
+      returnBuffer(this.args.buf);
+      this.args.buf = withView(borrowBuffer(START_BYTES));
       this.name = '';
     }
   }
@@ -103,8 +105,11 @@ export class RequestBuffer {
   private grow(bytes: number): boolean {
     if (bytes > MAX_BYTES) return false;
     const { args } = this;
-    const next = Buffer.allocUnsafeSlow(Math.min(MAX_BYTES, Math.max(bytes, args.buf.length * 2)));
+    // The slack is for the options after a large value, which would otherwise double the buffer.
+    const wanted = Math.max(bytes + START_BYTES, args.buf.length * 2);
+    const next = borrowBuffer(Math.min(MAX_BYTES, wanted));
     next.set(args.buf.subarray(0, this.end));
+    returnBuffer(args.buf);
     args.buf = withView(next);
     return true;
   }

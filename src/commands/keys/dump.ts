@@ -1,4 +1,5 @@
 /** DUMP: serializes a value for RESTORE, on this or another server. */
+import { returnBuffer } from '../../datastructs/memory/buffer-pool.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
@@ -23,5 +24,6 @@ export const dump: CommandSpec = {
     }
     const payload = call.server.payloads.serialize(call.db, e);
     call.reply.bulk(payload, 0, payload.length);
+    returnBuffer(payload);
   },
 };

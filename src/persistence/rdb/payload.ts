@@ -4,6 +4,7 @@
  *     | type | value … | version: 2 | crc64: 8 |
  */
 
+import { borrowTemporary } from '../../datastructs/memory/buffer-pool.js';
 import type { Database } from '../../keyspace/database.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { isString } from '../../keyspace/kinds.js';
@@ -69,14 +70,20 @@ export class PayloadWriter {
 
 const sum = new Uint8Array(CRC64_BYTES);
 
-/** Appends the footer and takes the bytes. @param crc the checksum of the pieces taken earlier */
+/**
+ * Appends the footer and takes the bytes, in a buffer that may be passed to `returnBuffer`.
+ * @param crc the checksum of the pieces taken earlier
+ */
 export function sealPayload(out: ChunkWriter, version: number, crc = new Crc64()): Buffer {
   out.byte(version);
   out.byte(0);
   crc.update(out.buf, 0, out.length);
   crc.write(sum, 0);
   out.bytes(sum, 0, CRC64_BYTES);
-  return out.take();
+  const payload = borrowTemporary(out.length);
+  out.buf.copy(payload, 0, 0, out.length);
+  out.clear();
+  return payload;
 }
 
 /** @param end the offset after the payload */

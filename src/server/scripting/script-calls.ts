@@ -16,6 +16,7 @@
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import { borrowBuffer, returnBuffer } from '../../datastructs/memory/buffer-pool.js';
 import { CappedCache } from '../../platform/capped-cache.js';
 import { errorCode } from '../../resp/reply-error.js';
 import { ReplyWriter } from '../../resp/reply-writer.js';
@@ -76,6 +77,7 @@ export class ScriptCalls implements ScriptHost {
   /** Where commands write their replies. */
   readonly out: ReplyWriter;
   reply: Buffer;
+  private isReplyBorrowed = false;
   replyStart = 0;
   replyEnd = 0;
   callMicros = DOUBLE_FIELD;
@@ -119,6 +121,12 @@ export class ScriptCalls implements ScriptHost {
     this.allowsOom = false;
     this.hasWritten = false;
     this.isStale = !this.isObeyed && this.parts.refusals.ofAnyScript() !== undefined;
+  }
+
+  /** Releases the last command's request and reply. No script may be running. */
+  forget(): void {
+    this.request.forget();
+    this.returnReply();
   }
 
   /**
@@ -230,19 +238,32 @@ export class ScriptCalls implements ScriptHost {
 
   private run(command: RegisteredCommand): void {
     const { out } = this;
+    this.returnReply();
     out.rewind();
     out.open(this.resp === 3);
     const { args } = this.request;
     this.callMicros = this.parts.nested.runInScript(this.client, command, args, out);
     if (out.overflow.length > 0) {
-      this.reply = Buffer.concat(out.take());
+      this.reply = borrowBuffer(out.size);
+      this.isReplyBorrowed = true;
       this.replyStart = 0;
-      this.replyEnd = this.reply.length;
+      this.replyEnd = 0;
+      for (const chunk of out.take()) {
+        this.replyEnd += chunk.copy(this.reply, this.replyEnd);
+        out.blocks.sent(chunk);
+      }
     } else {
       this.reply = out.buf;
       this.replyStart = out.start;
       this.replyEnd = out.pos;
     }
+  }
+
+  private returnReply(): void {
+    if (!this.isReplyBorrowed) return;
+    this.isReplyBorrowed = false;
+    returnBuffer(this.reply);
+    this.reply = this.out.buf;
   }
 
   private refused(command: RegisteredCommand | undefined, error: string): string {

@@ -211,7 +211,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
   /** Releases the last script's inputs. Doing so after each run would slow down short scripts. */
   forgetLastRun(): void {
     if (this.execution !== undefined) return;
-    this.calls.request.forget();
+    this.calls.forget();
     for (const engine of this.parts.engines) engine.forgetLastRun?.();
   }
 
