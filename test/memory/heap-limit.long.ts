@@ -103,6 +103,19 @@ describe('a full heap', () => {
     }
   });
 
+  test('refuses a function that keeps more with each call, until its library is deleted', async () => {
+    const [client] = await start(48);
+    const library = `#!lua name=l\nlocal kept
+      redis.register_function{function_name = 'f', flags = {'no-writes'}, callback = function()
+        for i = 1, 500 do local old = kept kept = function() return old end end
+      end}`;
+    await client.send('FUNCTION', 'LOAD', library);
+    const replies = await client.pipeline(Array(3000).fill(['FCALL', 'f', 0]));
+    expect(showReply(replies.at(-1)!.reply)).toMatch(REFUSAL);
+    await run(client, 'FUNCTION DELETE l');
+    await expect.poll(() => ask(client, 'SET k v')).toBe('+OK');
+  });
+
   test('is noticed under --max-old-space-size-percentage', async () => {
     const percent =
       (100 * 48.5 * 2 ** 20) / Math.min(totalmem(), process.constrainedMemory() || Infinity);

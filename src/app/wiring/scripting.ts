@@ -38,6 +38,7 @@ export function makeScripting(
     resumed: server.execution.resumed,
     log: server.log,
     heapRefusal: (bytes) => server.databasesCron.heap.allocationRefusal(bytes),
+    onFunctionCall: () => server.databasesCron.heap.noteFunctionCall(),
     memoryRefusal: () =>
       server.databasesCron.memoryLimit.isOutOfMemory
         ? OUT_OF_MEMORY

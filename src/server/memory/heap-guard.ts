@@ -73,6 +73,8 @@ const ARGUMENT_BYTES = 512;
  * script.
  */
 const INPUT_FACTOR = 256;
+/** The share of the limit that a function can fill before the script's own limit looks at the heap. */
+const FUNCTION_SHARE = 1 / 64;
 /**
  * With less headroom than this, one read could exhaust it, so the heap is checked for each command.
  */
@@ -132,6 +134,12 @@ export class HeapGuard implements HeapGate {
     // The gate checks whether a single large request fits.
     if (bytes > this.inputLeft) this.checkBeforeNextCommand();
     this.stopExhaustedReplica();
+  }
+
+  /** What a function keeps is out of all proportion to its request. */
+  noteFunctionCall(): void {
+    this.inputLeft -= (FUNCTION_SHARE * this.parts.gauge.limitBytes) / INPUT_FACTOR;
+    if (this.inputLeft < 0) this.checkBeforeNextCommand();
   }
 
   /** The periodic check. */

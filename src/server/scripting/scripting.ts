@@ -100,6 +100,8 @@ export interface ScriptingParts {
   /** The OOM error for `denyoom` commands, if the server is out of memory. */
   memoryRefusal(): string | undefined;
   heapRefusal: RunnablesParts['heapRefusal'];
+  /** Called before a function runs, whose library may keep what it allocates. */
+  onFunctionCall(): void;
   readonly pauses: PausesApi;
   readonly propagation: PropagationApi;
   readonly refusals: WriteRefusals;
@@ -261,6 +263,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
     const entry = this.functions.find(args.text(1));
     if (entry === undefined) throw NO_FUNCTION;
     const keyCount = keyCountOf(args, args.int(2, BAD_KEY_COUNT));
+    this.parts.onFunctionCall();
     this.start(call, 'function', entry, keyCount, isReadonly);
   }
 
