@@ -126,6 +126,7 @@ class ServerProcess implements BootHooks {
       configFile: request.configFile,
       isSentinel: request.isSentinel,
       ownsHeap: true,
+      refusesUnloggedWrites: true,
       executable: process.argv[1],
       supervisedBy: supervisor.kind,
       onCrash: (signal) => endBySignal(signal, log),

@@ -131,9 +131,10 @@ describe.skipIf(lacks(ROOT_NAMESPACES))('a server on a mounted volume', () => {
       await server.logs(/The disk is full\. respd's own copies .* in dump\.rdb\.kept/);
       expect(await info()).toMatch(/aof_health:missing.*master_link_status:up/s);
       await ask(client, 'REPLICAOF NO ONE');
-      expect(await ask(client, 'SET n 1')).toBe('+OK');
+      expect(await ask(client, 'SET n 1')).toMatch(/^-MISCONF/);
       run(`rm -r ${dir}/dump.rdb.kept`);
       await server.logs(/AOF health is 'ok' again/);
+      expect(await ask(client, 'SET n 1')).toBe('+OK');
     });
 
     test('is told by the doctor to make room if a full sync does not fit, and then syncs', async () => {

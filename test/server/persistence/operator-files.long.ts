@@ -340,7 +340,7 @@ test('a deleted data directory stays deleted, and fails neither writes nor the s
   const { client, info, server, waits, warnings } = await start();
   rmSync(dir, ALL);
   await waits();
-  expect(info()).toContain('aof_health:replaced');
+  expect(info()).toContain('aof_health:missing');
   expect(await client.incr('n')).toBe(1);
   await server.close();
   expect([existsSync(dir), warnings.join()]).toEqual([false, expect.not.stringContaining('lack')]);

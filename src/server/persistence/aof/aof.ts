@@ -44,6 +44,7 @@ import { AofChecksums } from './checksums.js';
 import type { WatchedFiles } from './file-watch.js';
 import { FirstBase } from './first-base.js';
 import { AofFolder } from './folder.js';
+import { AofGaps } from './gaps.js';
 
 /** 'waiting' is Redis's AOF_WAIT_REWRITE: enabled, but without a base file yet. */
 export type AofState = 'off' | 'waiting' | 'on';
@@ -72,6 +73,8 @@ export interface AppendOnlyParts {
   sleep(ms: number): void;
   /** Durability can no longer be guaranteed: the server must exit with code 1. */
   onFatal(): void;
+  /** `gaps` has changed. */
+  onGap(): void;
   /** The state has become 'on'. */
   onBegun(): void;
   /** A rewrite is about to begin. It will replace these files. */
@@ -112,10 +115,7 @@ export class AppendOnlyFile implements PropagationSink {
   /** Whether `resume` has failed or waits for a load, and the monotonic time of the last attempt. */
   private needsResume = false;
   private triedMs = DOUBLE_FIELD;
-  /** Whether an attempt at a first base file has failed, and none has succeeded since. */
-  hasFirstBaseFailed = false;
-  /** Whether the open file has been deleted, and no other could take its place (supervisor.ts). */
-  hasLostFiles = false;
+  readonly gaps = new AofGaps(() => this.parts.onGap());
   readonly checksums: AofChecksums;
 
   constructor(private readonly parts: AppendOnlyParts) {
@@ -154,7 +154,7 @@ export class AppendOnlyFile implements PropagationSink {
     apply();
     config.onChange(['no-appendfsync-on-rewrite', 'aof-timestamp-enabled', 'appendfsync'], apply);
     config.onChange(['appendonly'], ({ appendonly }) => {
-      if (!appendonly) this.hasFirstBaseFailed = false;
+      if (!appendonly) this.gaps.set('first base', false);
       if (config.isLoading()) this.needsResume = true;
       else if (!appendonly && this.state !== 'off') this.switchOff();
       else if (appendonly && this.state === 'off' && !this.switchOn()) return CANT_SWITCH_ON;
@@ -183,7 +183,7 @@ export class AppendOnlyFile implements PropagationSink {
    * file, or the files are deleted or not trusted.
    */
   get syncedSequence(): number {
-    const isKept = this.state === 'on' && !this.hasLostFiles;
+    const isKept = this.state === 'on' && !this.gaps.has('deleted');
     return isKept && this.writer.health.isTrusted ? this.writer.syncedSequence : 0;
   }
 
@@ -388,7 +388,7 @@ export class AppendOnlyFile implements PropagationSink {
     if (!appendonly || this.state !== 'off') return;
     this.triedMs = this.parts.clock.monotonicNow();
     this.needsResume = !this.switchOn();
-    this.hasFirstBaseFailed ||= this.needsResume;
+    if (this.needsResume) this.gaps.set('first base', true);
   }
 
   /**
@@ -403,7 +403,7 @@ export class AppendOnlyFile implements PropagationSink {
     }
     const manifest = this.folder.manifest.withIncrRewritten(0);
     const onFailed = (error: AofError) => {
-      this.hasFirstBaseFailed = true;
+      this.gaps.set('first base', true);
       this.folder.logError(error);
     };
     return new FirstBase(this.parts.files, this.folder.store, rdbFile, manifest, onFailed);
@@ -631,7 +631,7 @@ export class AppendOnlyFile implements PropagationSink {
 
   private enterOn(): void {
     this.state = 'on';
-    this.hasFirstBaseFailed = false;
+    this.gaps.set('first base', false);
     this.parts.onBegun();
   }
 

@@ -13,7 +13,7 @@ import { AofSupervisor, type AofSupervisorParts } from './supervisor.js';
 export interface AppendOnlyServiceParts
   extends Omit<
       AppendOnlyParts,
-      'isSaving' | 'locks' | 'onBegun' | 'onFiles' | 'onProgress' | 'onSwitched'
+      'isSaving' | 'locks' | 'onBegun' | 'onFiles' | 'onGap' | 'onProgress' | 'onSwitched'
     >,
     Pick<AofSupervisorParts, 'directory' | 'refusesUnloggedWrites'>,
     Pick<LockFileParts, 'address'> {
@@ -52,10 +52,8 @@ export class AppendOnly implements AppendOnlyApi {
       ...parts,
       locks: this.locks,
       isSaving: () => base.isBusy,
-      onBegun: () => {
-        this.abandoned.aofBegan();
-        parts.onHealth();
-      },
+      onBegun: () => this.abandoned.aofBegan(),
+      onGap: () => parts.onHealth(),
       onFiles: (files) => this.supervisor.follow(files),
       onHealth: () => {
         this.supervisor.healthChanged();
@@ -119,13 +117,10 @@ export class AppendOnly implements AppendOnlyApi {
   cron(isSecond: boolean): void {
     this.file.cron(isSecond);
     this.rewriter.cron();
-    if (isSecond) {
-      this.unlockIfUnused();
-      this.locks.check();
-      this.supervisor.check();
-    }
-    // The rewriter and the supervisor both decide whether the AOF is 'missing'.
-    this.parts.onHealth();
+    if (!isSecond) return;
+    this.unlockIfUnused();
+    this.locks.check();
+    this.supervisor.check();
   }
 
   /**

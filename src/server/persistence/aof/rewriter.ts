@@ -413,7 +413,7 @@ export class AofRewriter {
   private noteFailure(): void {
     const { aof } = this.parts;
     this.hasFailed = true;
-    aof.hasFirstBaseFailed ||= aof.state === 'waiting';
+    if (aof.state === 'waiting') aof.gaps.set('first base', true);
   }
 
   private get secondsSinceStart(): number {

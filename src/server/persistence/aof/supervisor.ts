@@ -42,10 +42,6 @@ const CONSEQUENCES: Readonly<Record<Exclude<AofHealthState, 'ok'>, string>> = {
   rebuilding: 'It is being rewritten from memory.',
 };
 
-const NO_BASE = 'Its first base file could not be written';
-const NO_FILES =
-  'Its files have been deleted, and no new ones could be written in the data directory';
-
 const DIR_REPLACED =
   'The data directory has been deleted and replaced, and the files in the new one lack the latest ' +
   'writes. To keep them, run BGREWRITEAOF. To keep the files instead, run SHUTDOWN NOSAVE.';
@@ -81,9 +77,7 @@ export class AofSupervisor {
   /** Why no file gets the writes, although `appendonly` is on. */
   get whyMissing(): string | undefined {
     const { aof, config } = this.parts;
-    if (!config.values.appendonly) return undefined;
-    if (aof.hasFirstBaseFailed) return NO_BASE;
-    return aof.hasLostFiles ? NO_FILES : undefined;
+    return config.values.appendonly ? aof.gaps.reason : undefined;
   }
 
   private get isRescued(): boolean {
@@ -111,7 +105,7 @@ export class AofSupervisor {
   follow(files: WatchedFiles | undefined): void {
     this.watch.follow(files);
     this.finding = undefined;
-    if (files === undefined) this.parts.aof.hasLostFiles = false;
+    if (files === undefined) this.parts.aof.gaps.set('deleted', false);
   }
 
   healthChanged(): void {
@@ -131,7 +125,7 @@ export class AofSupervisor {
   /** Called once a second. */
   check(): void {
     this.markIfDistrusted();
-    if (this.finding !== undefined || this.parts.aof.hasLostFiles) this.inspect();
+    if (this.finding !== undefined || this.parts.aof.gaps.has('deleted')) this.inspect();
     else this.watch.check(() => this.inspect());
     this.logMissing();
   }
@@ -143,7 +137,7 @@ export class AofSupervisor {
     this.wasMissing = isMissing;
     if (isMissing) {
       // `found` has counted deleted files.
-      if (whyMissing === NO_BASE) this.health.faults++;
+      if (parts.aof.gaps.has('first base')) this.health.faults++;
       const effect = parts.refusesUnloggedWrites
         ? 'As a master, the server refuses writes'
         : 'No write is logged';
@@ -169,7 +163,7 @@ export class AofSupervisor {
     const isNew = finding?.kind !== this.finding?.kind;
     const wasOk = ['ok', 'moved'].includes(this.state);
     this.finding = finding;
-    aof.hasLostFiles = this.isDeleted && (rewriter.hasFailed || !this.hasDir);
+    aof.gaps.set('deleted', this.isDeleted && (rewriter.hasFailed || !this.hasDir));
     const isStuck = finding?.kind === 'deleted' && !this.health.isOk && this.hasDir;
     if (finding === undefined) {
       if (isNew) log.notice("The AOF's files are in place again.");
@@ -179,7 +173,7 @@ export class AofSupervisor {
       aof.writer.release();
     } else if (isNew) {
       if (wasOk) this.health.faults++;
-      if (aof.hasLostFiles) return;
+      if (aof.gaps.has('deleted')) return;
       log.warning(
         `AOF health is '${this.state}': ${finding.reason}. Writes are not refused, but a ` +
           'restart loads the files as they are now. The next rewrite replaces those with the ' +
