@@ -33,6 +33,8 @@ export interface AdviceParts {
   usedBytes(): number;
   /** Whether the default user needs no password. */
   defaultUserIsOpen(): boolean;
+  /** Whether the rules of the default user have set `requirepass` aside. */
+  overridesRequirepass(): boolean;
   /** The memory of the machine and container; by default the real values. */
   machine?(): MachineMemory;
   /** The system's limit on the listen backlog (somaxconn); by default the real value. */
@@ -52,7 +54,9 @@ export class ConfigAdvice {
     config.onChange(['requirepass'], () => {
       const { aclfile } = config.values;
       if (aclfile !== '')
-        this.say(`requirepass applies only until '${aclfile}' is reloaded: ${SAVE_IT}`);
+        this.say(
+          `if '${aclfile}' has a password for the default user, run ACL SAVE to replace it.`,
+        );
       return undefined;
     });
     config.onChange(OF_ACCESS, () => {
@@ -73,7 +77,7 @@ export class ConfigAdvice {
       withoutEffect(inert),
       ...this.ofMemory(),
       this.ofBacklog(),
-      this.ofAclFile(),
+      this.ofRequirepass(),
       this.ofAuthentication(),
       this.ofAccess(),
       adviceOfBus(config.values),
@@ -111,14 +115,13 @@ export class ConfigAdvice {
     return backlogAdvice(this.parts.config.values, most);
   }
 
-  private ofAclFile(): string | undefined {
-    const { aclfile, requirepass } = this.parts.config.values;
-    if (aclfile === '' || !requirepass) return undefined;
-    const isOpen = this.parts.defaultUserIsOpen();
-    return (
-      `requirepass has no effect, because users are defined in '${aclfile}'.` +
-      (isOpen ? ` Its default user needs no password: ${GIVE_PASSWORD}` : '')
-    );
+  private ofRequirepass(): string | undefined {
+    if (!this.parts.overridesRequirepass()) return undefined;
+    const { aclfile } = this.parts.config.values;
+    const place = aclfile === '' ? "the line 'user default'" : `'${aclfile}'`;
+    return this.parts.defaultUserIsOpen()
+      ? `requirepass has no effect, because ${place} restricts the default user and gives it 'nopass'. To require a login, replace that with '>password'.`
+      : `requirepass has no effect, because ${place} decides how the default user logs in.`;
   }
 
   /** The line of Redis 8.8, which log monitors may look for. */
@@ -144,9 +147,6 @@ export class ConfigAdvice {
     return isNews ? advice : undefined;
   }
 }
-
-const GIVE_PASSWORD = "add 'user default on >password ~* &* +@all' to the file.";
-const SAVE_IT = 'run ACL SAVE to keep the password.';
 
 function withoutEffect(names: readonly string[]): string | undefined {
   if (names.length === 0) return undefined;

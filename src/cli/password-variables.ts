@@ -3,8 +3,6 @@
  * apply such variables. The official images do not, and neither does respd.
  */
 import type { Server } from '../app/server.js';
-import type { Settings } from '../library/boot.js';
-import { DEFAULT_USER } from '../server/acl/acl.js';
 
 const SERVER_PASSWORD = /^(?:REDIS|VALKEY)_(?:PASSWORD|PASS|REQUIREPASS)(?:_FILE)?$/;
 /** For a Sentinel, REDIS_PASSWORD is the password of the servers that it monitors. */
@@ -14,10 +12,7 @@ const OPTIONS = /^(?:REDIS_ARGS|(?:REDIS|VALKEY)_EXTRA_FLAGS)$/;
 const PASSWORD_OPTION = /(?:^|\s)--requirepass(?:-file)?\s+\S/;
 
 /** Call it after the ACL users are loaded. The warning names a variable, never its value. */
-export function unusedPasswordWarning(
-  { acl, config, mode }: Server,
-  { users }: Settings,
-): string | undefined {
+export function unusedPasswordWarning({ acl, mode }: Server): string | undefined {
   if (!acl.hasNoPassword) return undefined;
   const isSentinel = mode === 'sentinel';
   const given = Object.keys(process.env).filter((name) => process.env[name]);
@@ -31,10 +26,9 @@ export function unusedPasswordWarning(
   const fact = password
     ? `${password} is set, but respd does not read it, and this server has no password.`
     : `${options} contains a password, but this server has none.`;
-  // ACL rules for the default user override requirepass.
-  const hasRules = config.values.aclfile !== '' || users.some(({ name }) => name === DEFAULT_USER);
-  const cure = hasRules
-    ? "Give the default user a password in its ACL rules: 'user default on >password ~* &* +@all'."
+  // The rules of a restricted default user override requirepass.
+  const cure = !acl.defaultUser.isUnlimited
+    ? "Give the default user a password in its ACL rules: replace 'nopass' with '>password'."
     : `Add ${optionFor(password)} to the server's command.`;
   return `WARNING: ${fact} ${cure}`;
 }

@@ -187,7 +187,7 @@ class ServerProcess implements BootHooks {
     if (!this.knowsPorts) logMode(server);
     for (const warning of await checkDebugger()) log.warning(warning);
     // The nodes of `respd cluster` are for development, and have an application's environment.
-    const unusedPassword = isLaunched() ? undefined : unusedPasswordWarning(server, this.settings);
+    const unusedPassword = isLaunched() ? undefined : unusedPasswordWarning(server);
     if (unusedPassword !== undefined) log.warning(unusedPassword);
     if (isLaunched()) await joinLauncher(server);
     this.pidFile.write();

@@ -9,6 +9,7 @@ interface World {
   readonly usableBytes?: number;
   readonly usedBytes?: number;
   readonly isOpen?: boolean;
+  readonly overrides?: boolean;
 }
 
 /**
@@ -22,12 +23,13 @@ function advice(lines: readonly string[], world: World = {}) {
     expect(config.load(name, args)).toBeUndefined();
   }
   const said: string[] = [];
-  const { usableBytes = 16 * GB, usedBytes = 0, isOpen = true } = world;
+  const { usableBytes = 16 * GB, usedBytes = 0, isOpen = true, overrides = false } = world;
   const adviser = new ConfigAdvice({
     config,
     log: { ...silentLog, warning: (line) => said.push(line) },
     usedBytes: () => usedBytes,
     defaultUserIsOpen: () => isOpen,
+    overridesRequirepass: () => overrides,
     machine: () => ({ totalBytes: 16 * GB, usableBytes }),
     waitingConnections: () => 4096,
   });
@@ -85,15 +87,13 @@ describe('The server log', () => {
     expect(advice(['maxmemory 512mb'], { usableBytes: GB }).atStart).toEqual([]);
   });
 
-  it('warns that requirepass has no effect with an ACL file', () => {
+  it('warns if the rules of the default user override requirepass', () => {
     const lines = ['aclfile users.acl', 'requirepass secret'];
-    expect(advice(lines).atStart).toEqual([
-      "WARNING: requirepass has no effect, because users are defined in 'users.acl'. Its default user " +
-        "needs no password: add 'user default on >password ~* &* +@all' to the file.",
+    expect(advice(lines, { overrides: true }).atStart).toEqual([
+      expect.stringMatching(/no effect, because 'users\.acl' restricts the default user/),
     ]);
     const { atStart, set } = advice(lines, { isOpen: false });
-    expect(atStart).toHaveLength(1);
-    expect(atStart[0]).toMatch(/defined in 'users\.acl'\.$/);
+    expect(atStart).toEqual([]);
     expect(set('requirepass', 'other')[0]).toContain('ACL SAVE');
   });
 

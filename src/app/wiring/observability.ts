@@ -105,5 +105,6 @@ export function makeConfigAdvice(server: WiredServer): ConfigAdvice {
     log: server.log,
     usedBytes: () => server.memory.used(),
     defaultUserIsOpen: () => server.acl.defaultNeedsNoPassword,
+    overridesRequirepass: () => server.acl.overridesRequirepass,
   });
 }

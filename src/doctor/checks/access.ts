@@ -172,7 +172,7 @@ function passwordSteps(node: Reading): string {
   );
 }
 
-/** A `user default` line or an ACL file overrides a `requirepass` that is only added to the configuration. */
+/** The rules of a restricted default user override a `requirepass` that is only added to the file. */
 function keepPassword(node: Reading, servers: string): string {
   const hasFile = Boolean(node.text('config_file'));
   const commands = [hasFile && '`CONFIG REWRITE`', node.config('aclfile') && '`ACL SAVE`'];

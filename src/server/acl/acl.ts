@@ -9,7 +9,9 @@
  *                                   └─> an error: the draft is discarded
  *
  * The default user always exists and is always the same object; every client starts as that user.
- * Its password is `requirepass`, unless later rules change it.
+ * Its password is `requirepass`, unless its rules give it a password, restrict it or disable it.
+ * Rules that leave it open to anyone do not count at a load, because every CONFIG REWRITE and ACL
+ * SAVE of a server without a password writes them.
  */
 
 import { resolve } from 'node:path';
@@ -167,7 +169,7 @@ export class Acl implements AclApi {
    * @throws AclStartError if they are invalid; the error has already been logged
    */
   loadAtStart(users: readonly UserLine[], roles: readonly UserLine[] = []): void {
-    const { aclfile } = this.parts.config.values;
+    const { aclfile, requirepass } = this.parts.config.values;
     const fail = (message: string, reason?: string): never => {
       this.parts.log.warning(message);
       throw new AclStartError(message, reason);
@@ -185,6 +187,7 @@ export class Acl implements AclApi {
       fail('Critical error while loading ACLs. Exiting.', shown);
     }
     if (users.some(({ name }) => name === DEFAULT_USER)) this.keepPasswordOfFile();
+    if (isOpenToAll(this.defaultUser)) this.setDefaultPassword(requirepass);
     if (aclfile === '') return;
     const errors = this.readFile(undefined);
     if (errors !== undefined) fail(`Aborting Redis startup because of ACL errors: ${errors}`);
@@ -233,8 +236,7 @@ export class Acl implements AclApi {
   /** Sets the default user's password from `requirepass`; '' makes it `nopass`. */
   setDefaultPassword(password: string): void {
     const draft = this.defaultUser.draft();
-    draft.clearPasswords(password === '');
-    if (password !== '') draft.addPassword(passwordDigest(bytesFromText(password)));
+    setOnlyPassword(draft, password);
     this.replace(DEFAULT_USER, draft);
   }
 
@@ -242,6 +244,13 @@ export class Acl implements AclApi {
 
   get defaultNeedsNoPassword(): boolean {
     return this.defaultUser.needsNoPassword;
+  }
+
+  /** Whether `requirepass` is set, but is not a password of the default user. */
+  get overridesRequirepass(): boolean {
+    const { requirepass } = this.parts.config.values;
+    if (requirepass === '') return false;
+    return this.defaultNeedsNoPassword || !mayLogIn(this.defaultUser, bytesFromText(requirepass));
   }
 
   /** Whether clients need no password, and no user has one. */
@@ -502,6 +511,8 @@ export class Acl implements AclApi {
     const losesChannels = user !== undefined && mayLoseChannels(user, draft);
     this.parts.beforeChange();
     this.replace(name, draft);
+    // The password was removed on purpose, so no load or rewritten configuration may bring it back.
+    if (user === this.defaultUser && isOpenToAll(user)) this.parts.config.force('requirepass', '');
     if (losesChannels) this.endForbiddenSubscribers((owner) => owner === user, by);
   }
 
@@ -674,7 +685,7 @@ export class Acl implements AclApi {
    * @returns the file's errors, in which case nothing has changed
    */
   private readFile(by: ClientApi | undefined): string | undefined {
-    const name = this.parts.config.values.aclfile;
+    const { aclfile: name, requirepass } = this.parts.config.values;
     const content = this.parts.files.read(this.filePath());
     if (content instanceof FileFailure) {
       return `Error loading ACLs, opening file '${name}': ${content.reason}`;
@@ -682,12 +693,15 @@ export class Acl implements AclApi {
     const read = readAclFile(plainFile(content).toString('latin1'), name, this.context);
     if (typeof read === 'string') return read;
     const { roles, users } = read;
-    if (!users.has(DEFAULT_USER)) {
+    if (!users.has(DEFAULT_USER) && requirepass === '') {
       this.parts.log.warning(
         `WARNING: '${name}' lacks the default user, who therefore has all permissions and no password.`,
       );
-      users.set(DEFAULT_USER, this.makeUser(DEFAULT_USER));
     }
+    const defaultUser = users.get(DEFAULT_USER) ?? this.makeUser(DEFAULT_USER);
+    users.set(DEFAULT_USER, defaultUser);
+    defaultUser.derivePermissions();
+    if (isOpenToAll(defaultUser)) setOnlyPassword(defaultUser, requirepass);
     for (const user of this.users.values()) {
       const loaded = users.get(user.name);
       if (loaded === undefined) this.endClientsOf(user, by);
@@ -724,6 +738,16 @@ export class Acl implements AclApi {
   clearLog(): void {
     this.log.clear();
   }
+}
+
+function isOpenToAll({ isOn, isUnlimited, needsNoPassword }: User): boolean {
+  return isOn && needsNoPassword && isUnlimited;
+}
+
+/** @param password '' makes the user `nopass` */
+function setOnlyPassword(user: User, password: string): void {
+  user.clearPasswords(password === '');
+  if (password !== '') user.addPassword(passwordDigest(bytesFromText(password)));
 }
 
 /** Builds the context for applying rules. */

@@ -33,7 +33,7 @@ export function isFromFile({ values }: Config, name: string): boolean {
 /** @throws ConfigError */
 export function loadSecrets(config: Config, files: ConfigFiles): void {
   const { values } = config;
-  // An ACL file overrides `requirepass`, and so could leave the server open.
+  // A password in an ACL file overrides `requirepass`, so ACL SAVE would prevent a rotation.
   if (values['requirepass-file'] && values.aclfile) throw conflict('requirepass-file', 'aclfile');
   for (const [secret, directive] of SECRETS) {
     if (values[directive] === '') continue;
