@@ -9,6 +9,7 @@ import { HELP_TEXT, parseCommandLine } from '../server/config/command-line.js';
 import { ConfigError, fatalConfigText } from '../server/config/config-error.js';
 import { fileErrorText } from '../text/system-error.js';
 import { bestHint } from './mistakes.js';
+import { hideSecretArguments } from './process-arguments.js';
 import { failWithoutLog, serve } from './serve.js';
 import { namesSubprogram } from './subprogram-name.js';
 import { UsageError } from './usage-error.js';
@@ -20,6 +21,7 @@ const VERSION_TEXT =
 
 /** Runs the program that `args` ask for. */
 export async function runCommandLine(args: readonly string[], programName: string): Promise<void> {
+  hideSecretArguments();
   mapUncaughtStacks();
   try {
     await runProgram(args, programName);

@@ -1,8 +1,8 @@
 /** Parses the arguments of the client. Options have the same names as in redis-cli. */
 
 import { nearest } from '../../server/config/guesses.js';
+import { originalBytes, textOrBytes } from '../process-arguments.js';
 import { UsageError, wholeNumber } from '../usage-error.js';
-import { originalBytes, textOrBytes } from './argument-bytes.js';
 import { optionsOfUrl } from './url-options.js';
 
 /** The name that the client runs under. It decides the output format and the exit status. */

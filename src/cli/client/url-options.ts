@@ -3,8 +3,8 @@
  * `#` in them literally. A part that the URL lacks keeps the value of an earlier option.
  */
 import { URL } from 'node:url';
+import { textOrBytes } from '../process-arguments.js';
 import { UsageError, wholeNumber } from '../usage-error.js';
-import { textOrBytes } from './argument-bytes.js';
 
 const MAX_DB = 2 ** 31 - 1;
 /** The credentials end at the last `@` before a `password` parameter. */

@@ -12,8 +12,11 @@ import { createInterface } from 'node:readline';
 import { FORM_DEFAULTS } from '../../library/form-defaults.js';
 import { childEnvironment } from '../../platform/processes.js';
 import { newNodeUser } from '../../server/acl/node-user.js';
+import { type Option, optionsText } from '../../server/config/command-line.js';
+import { bytesFromText } from '../../server/config/config-text.js';
 import { optionLines } from '../../server/config/option-lines.js';
 import { reachableAt } from '../../server/network/listeners.js';
+import { withoutSecrets } from '../../text/secrets.js';
 import { CLIENT_COMMAND } from '../banner.js';
 import { LAUNCHED } from '../launched.js';
 import { RepeatedSignal } from '../repeated-signal.js';
@@ -89,13 +92,20 @@ class Nodes {
   }
 
   private runNode(port: number): Promise<void> {
+    const all = this.directivesOf(port);
+    const secret = all.filter(hasSecret);
+    const args = all
+      .filter((directive) => !hasSecret(directive))
+      .flatMap(([name, ...values]) => [`--${name}`, ...values]);
     // In its own process group, so that Ctrl-C reaches it only through the launcher. On Windows
     // that would open a window.
-    const child = fork(process.argv[1]!, this.argumentsOf(port), {
+    const child = fork(process.argv[1]!, [...args, '-'], {
       detached: process.platform !== 'win32',
       env: { ...childEnvironment(), [LAUNCHED]: '1' },
-      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+      stdio: ['pipe', 'pipe', 'pipe', 'ipc'],
     });
+    // `ps` would show an argument. A node that does not read its input has failed, and says why.
+    child.stdin!.on('error', () => {}).end(bytesFromText(optionsText(secret)));
     this.running.add(child);
     for (const input of [child.stdout!, child.stderr!]) {
       createInterface({ input }).on('line', (line) => say(`${port} | ${line}`));
@@ -111,7 +121,7 @@ class Nodes {
     });
   }
 
-  private argumentsOf(port: number): string[] {
+  private directivesOf(port: number): Option[] {
     const { dir, directives, httpPort } = this.options;
     const { cluster, local, node, storedCluster } = FORM_DEFAULTS;
     const all = [
@@ -124,7 +134,7 @@ class Nodes {
       ['http-port', httpPort && httpPort + this.ports.indexOf(port)],
       ['dir', join(this.dir, String(port))],
     ];
-    return all.flatMap(([name, ...values]) => [`--${name}`, ...values.map(String)]);
+    return all.map((words) => words.map(String) as Option);
   }
 
   private noteListening(): void {
@@ -188,6 +198,11 @@ function credentialsOf({ given }: ClusterOptions): string[][] {
     ['masteruser', name],
     ['masterauth', password],
   ];
+}
+
+function hasSecret(directive: Option): boolean {
+  const line = optionsText([directive]);
+  return withoutSecrets(line) !== line;
 }
 
 function say(line: string): void {

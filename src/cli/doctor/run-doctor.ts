@@ -2,6 +2,7 @@
 import { examine } from '../../doctor/examine.js';
 import { applyEnvironment } from '../client/run-client.js';
 import type { Stdio } from '../client/stdio.js';
+import { hideSecretArguments } from '../process-arguments.js';
 import { UsageError } from '../usage-error.js';
 import { DOCTOR_USAGE, parseDoctorOptions } from './doctor-options.js';
 import { readNodes } from './read-nodes.js';
@@ -12,6 +13,7 @@ const EXIT_STATUS = { ok: 0, warning: 1, critical: 2, unknown: 3 };
 
 /** @returns the exit status */
 export async function runDoctor(args: readonly string[], stdio: Stdio): Promise<number> {
+  hideSecretArguments();
   try {
     const options = parseDoctorOptions(args, stdio.env);
     if (options.client.wantsHelp) {

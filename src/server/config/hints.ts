@@ -10,10 +10,11 @@
  */
 import { lookalikeAdvice, lookalikeIn } from '../../text/lookalikes.js';
 import { quoteBytes } from '../../text/quote.js';
+import { REDACTED, withoutSecrets } from '../../text/secrets.js';
 import { lineWords } from './config-lines.js';
 import { bytesFromText } from './config-text.js';
 import type { Guess } from './directive.js';
-import { findDirective, registeredNames } from './directives/index.js';
+import { findDirective, isSensitive, registeredNames } from './directives/index.js';
 import { bareLetters, COMMENT_RULE, nearest } from './guesses.js';
 
 /** Maps the setting names of other programs, without separators, to directives. */
@@ -92,9 +93,16 @@ export function hintFor(line: RefusedLine): string | undefined {
   if (value === undefined || !line.accepts(name, lineWords(value.value)!)) {
     return rules.join(' ') || undefined;
   }
-  return [...rules, ...because(value), `Write: ${line.isOption ? '--' : ''}${name} ${value.value}`]
+  const shown = directive.sensitive && args.length > 0 ? '"VALUE"' : value.value;
+  return [...rules, ...because(value), `Write: ${line.isOption ? '--' : ''}${name} ${shown}`]
     .join(' ')
     .trim();
+}
+
+/** A rejected line without its passwords, also if the name before one is misspelled. */
+export function shownLine(text: string): string {
+  const [start, name = ''] = /^-*([\w-]+)[^\w"'-](?=\s*\S)/.exec(text) ?? [];
+  return isSensitive(knownName(name)) ? start + REDACTED : withoutSecrets(text);
 }
 
 /** Like `hintFor`, for a first argument that is not an existing file. It may have been meant as an option. */

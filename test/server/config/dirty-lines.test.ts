@@ -45,7 +45,7 @@ describe('A "#" after a value', () => {
     const [name, value] = comment.split(/ (.*)/);
     expect(error.hint).toBe(
       'Quote a value that contains spaces. Put a comment on its own line. ' +
-        `Write: ${name} "${value}"`,
+        `Write: ${name} "${/^(logfile|dbfilename)$/.test(name) ? value : 'VALUE'}"`,
     );
   });
 
@@ -129,7 +129,7 @@ describe('A rejected config line', () => {
     ['maxmemory-policy allkeys_lru', 'maxmemory-policy allkeys-lru'],
     ['apendonly yes', 'appendonly yes'],
     ['host 10.0.0.1', 'bind 10.0.0.1'],
-    ['password secret', 'requirepass secret'],
+    ['password secret', 'requirepass "VALUE"'],
     ['requirepass', 'requirepass ""'],
     ['bind 127.0.0.1:6380', 'bind 127.0.0.1'],
     ['bind 127.0.0.1,[::1]:6380', 'bind 127.0.0.1 ::1'],
@@ -161,8 +161,8 @@ describe('A rejected config line', () => {
       '"-p" is an option of redis-cli. Write: --port 6380',
     );
     expect(hintOfOptions('maxmemory "1" "gb" ')).toMatch(/Write: --maxmemory 1gb$/);
-    expect(hintOfOptions('port "1" "-a" "x" ')).toMatch(/"-a" .* Write: --requirepass x$/);
-    expect(hintOfOptions('requirepass=x "--save" "" ')).toMatch(/Write: --requirepass x$/);
+    expect(hintOfOptions('port "1" "-a" "x" ')).toMatch(/"-a" .* Write: --requirepass "VALUE"$/);
+    expect(hintOfOptions('requirepass=x "--save" "" ')).toMatch(/Write: --requirepass "VALUE"$/);
     expect(hintOfOptions('port=1 "--maxmemory=1gb" ')).toMatch(/Write: --port 1$/);
     expect(hintOfOptions('"-c" "redis.conf" ')).toMatch(
       /^Give the configuration file as the first arg/,

@@ -1,6 +1,23 @@
-/** Recovers the bytes of arguments that are not UTF-8, such as a binary key, pattern or password. */
+/**
+ * The arguments of this process as the operating system has them. They are the only source of bytes
+ * that are not UTF-8, such as a binary key, and `ps` shows them to every user of the machine.
+ */
 import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
+import { withoutSecrets } from '../text/secrets.js';
+
+/** Kept, because a process title overwrites it. */
+let commandLine: string | undefined;
+
+/** Replaces what `ps` shows, if the arguments have a password. */
+export function hideSecretArguments(): void {
+  const args = process.argv.slice(1);
+  const whole = args.join(' ');
+  const shown = withoutSecrets(whole);
+  if (shown === whole) return;
+  originalBytes(args);
+  process.title = shown;
+}
 
 export function textOrBytes(bytes: Buffer): string | Buffer {
   return isUtf8(bytes) ? String(bytes) : bytes;
@@ -14,7 +31,8 @@ export function textOrBytes(bytes: Buffer): string | Buffer {
 export function originalBytes(args: readonly string[]): Buffer[] {
   const encoded = args.map((arg) => Buffer.from(arg));
   if (process.platform !== 'linux' || !args.some((arg) => arg.includes('\ufffd'))) return encoded;
-  const originals = readFileSync('/proc/self/cmdline', 'latin1')
+  commandLine ??= readFileSync('/proc/self/cmdline', 'latin1');
+  const originals = commandLine
     .split('\0')
     .slice(-args.length - 1, -1)
     .map((arg) => Buffer.from(arg, 'latin1'));
