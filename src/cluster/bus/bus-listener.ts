@@ -26,6 +26,8 @@ export interface BusListenerParts {
   onConnection(transport: Transport, peer: Peer): void;
 }
 
+const PROTECTED = 'cluster-bus-port-protected-mode';
+
 export class BusListener {
   private readonly listener: PortListener;
   private readonly acceptor: TlsAcceptor;
@@ -38,6 +40,12 @@ export class BusListener {
       onFailed: (peer, words) => log.warning(handshakeFailure(peer, words)),
     });
     parts.network.onCertificates = (options) => this.configureTls(options);
+    config.onChange([PROTECTED, 'tls-cluster'], (now, before) => {
+      if (!now[PROTECTED] || now['tls-cluster']) return undefined;
+      return before[PROTECTED]
+        ? `can't disable tls-cluster while ${PROTECTED} is enabled`
+        : `can't enable ${PROTECTED} while tls-cluster is disabled`;
+    });
     this.listener = new PortListener({
       kind: 'cluster',
       keepsProcess,

@@ -15,6 +15,7 @@
 import { basename, isAbsolute, resolve } from 'node:path';
 import { lowerAscii } from '../../text/ascii-case.js';
 import { isDoubtful, lookalikeIn } from '../../text/lookalikes.js';
+import { REDACTED } from '../../text/secrets.js';
 import { ZEROED_ADVICE, zeroedPlace } from '../../text/zeroed-text.js';
 import type { Config } from './config.js';
 import { ConfigError, type ConfigErrorCode } from './config-error.js';
@@ -30,7 +31,7 @@ import {
 import { Refusal } from './directive.js';
 import { type DirectiveName, type DirectiveOptions, findDirective } from './directives/index.js';
 import { asksForMore, INDISPENSABLE, isForeign, SUBSTITUTES } from './foreign-directives.js';
-import { hintFor, hintForFile, valueText } from './hints.js';
+import { hintFor, hintForFile, shownLine, valueText } from './hints.js';
 import { type ConfigFiles, FileFailure } from './host.js';
 import { isPathPattern, matchingPaths } from './include-glob.js';
 import { readingsOf } from './line-readings.js';
@@ -92,6 +93,10 @@ const BAD_DIRECTIVE = 'Bad directive or wrong number of arguments';
 const UNBALANCED = 'Unbalanced quotes in configuration line';
 const ZERO_BYTE =
   'A zero byte hides the rest of this line. Remove it, or write \\x00 inside double quotes';
+const OPEN_BUS =
+  'cluster-bus-port-protected-mode is enabled but tls-cluster is disabled, so any host that reaches ' +
+  "the cluster bus could join. Set 'tls-cluster yes', or 'cluster-bus-port-protected-mode no' if a " +
+  'firewall guards that port';
 /** Obsolete directives, which are accepted with one argument and ignored. */
 const FORGOTTEN: ReadonlySet<string> = new Set([
   'list-max-ziplist-entries',
@@ -195,9 +200,11 @@ class ConfigReader {
       complaint ??= problem;
     }
     const { code, reason } = complaint!;
+    const text = shownLine(place.text);
     throw new ConfigError(code, reason, {
       ...place,
-      directive: lineWords(place.text)?.[0],
+      text,
+      directive: lineWords(text)?.[0],
       hint: this.hint(readings.at(-1)!.text, place.file === undefined),
     });
   }
@@ -368,7 +375,8 @@ class ConfigReader {
       );
     }
     const wrong = this.rules.checkUser?.(rules, keyword);
-    if (wrong !== undefined) return inDeclaration(wrong.rule, wrong.reason);
+    if (wrong !== undefined)
+      return inDeclaration(wrong.rule.replace(/(?<=^[<>#!]).+/s, REDACTED), wrong.reason);
     this.aclLines[keyword].push(line);
     return undefined;
   }
@@ -413,7 +421,8 @@ class ConfigReader {
     const lines = this.isRewritten
       ? chooseSentinelLines(this.sentinelLines, warn)
       : this.sentinelLines;
-    for (const { words, file, line, text } of lines) sentinel.push({ words, file, line, text });
+    for (const { words, file, line, text } of lines)
+      sentinel.push({ words, file, line, text: shownLine(text) });
     sentinel.push(...sentinelSecretLines(sentinel, this.config.values.dir, this.files));
   }
 
@@ -438,6 +447,8 @@ class ConfigReader {
     if (conflict !== undefined)
       throw new ConfigError('CONFLICT', conflict, { directive: 'synchronous-group' });
     if (!values['cluster-enabled']) return;
+    if (values['cluster-bus-port-protected-mode'] && !values['tls-cluster'])
+      throw new ConfigError('CONFLICT', OPEN_BUS, { directive: 'cluster-bus-port-protected-mode' });
     if (values['cluster-databases'] === 1 && values.databases > 1) {
       this.extras.warnings.push(
         `WARNING: Changing databases number from ${values.databases} to 1 since we are in ` +

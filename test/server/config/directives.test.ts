@@ -103,6 +103,7 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'ts-compaction-policy': 'time series, as in Redis 8',
   'ts-num-threads': 'time series, as in Redis 8',
   'vset-force-single-threaded-execution': 'vector sets, as in Redis 8',
+  'cluster-bus-port-protected-mode': 'of Redis 8.10',
   'cluster-slot-stats-enabled': 'of Redis 8.2 and Valkey 8',
   'commandlog-request-larger-than': 'of Valkey 8.1',
   'commandlog-large-request-max-len': 'of Valkey 8.1',

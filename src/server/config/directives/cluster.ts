@@ -22,6 +22,11 @@ export const clusterDirectives = {
     about: 'The file in dir in which the node stores its view of the cluster. Do not edit it.',
     immutable: true,
   }),
+  'cluster-bus-port-protected-mode': yesNo('no', {
+    about:
+      'Refuses to run a cluster node without tls-cluster, which authenticates the cluster bus.',
+    since: '8.10',
+  }),
   'cluster-databases': integer({ min: 1, max: INT_MAX }, 1, {
     about: 'The number of databases in cluster mode. Use the same value on all nodes.',
     immutable: true,

@@ -31,12 +31,6 @@ export const redis8Directives = {
     inert: true,
     unsupported: true,
   }),
-  'cluster-bus-port-protected-mode': yesNo('no', {
-    about: 'In Redis, prevents the startup of a cluster node without tls-cluster.',
-    since: '8.10',
-    inert: true,
-    unsupported: true,
-  }),
   'cluster-slot-migration-handoff-max-lag-bytes': memory(AMOUNT, 1024 ** 2, {
     about: 'In Redis, the lag below which a slot migration pauses writes for the handoff.',
     since: '8.4',
