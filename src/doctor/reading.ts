@@ -47,6 +47,8 @@ export class Reading {
   readonly replies = new Map<string, Reply>();
   /** The validity of the certificate that the node has presented, in Unix ms. */
   certificate: { readonly fromMs: number; readonly toMs: number } | undefined = undefined;
+  /** Why the loopback addresses that the node names may not be the doctor's, as a predicate. */
+  translation: string | undefined = undefined;
   private readonly info: InfoFields;
   private table: (Member & NodeEntry)[] | undefined = undefined;
   private suspected: string[] | undefined = undefined;

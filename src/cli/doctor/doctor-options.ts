@@ -12,6 +12,7 @@ names. It only reads. The same login is sent to all of them.
 
   --json                   print the report as JSON
   --single                 connect to no other node
+  --follow-loopback        through a tunnel, also connect to the loopback addresses that nodes name
   --ignore CHECK,...       leave out these checks
   --sentinel-user NAME     the login of the Sentinels, if it differs. The address is then that of a
   --sentinel-pass PASSWORD Sentinel. The password is also read from RESPD_SENTINEL_AUTH.
@@ -25,6 +26,7 @@ Exit status: 0 no warning, 1 warning, 2 critical, 3 a node could not be checked.
 export interface DoctorOptions {
   readonly client: ClientOptions;
   readonly isSingle: boolean;
+  readonly followsLoopback: boolean;
   readonly ignored: readonly string[];
   readonly sentinelLogin: Pick<ClientOptions, 'user' | 'password'> | undefined;
 }
@@ -40,6 +42,7 @@ export function parseDoctorOptions(args: readonly string[], env: NodeJS.ProcessE
   const forClient: string[] = [];
   const ignored: string[] = [];
   let [isSingle, user, password] = [false, '', env['RESPD_SENTINEL_AUTH']];
+  let followsLoopback = false;
   while (rest.length > 0) {
     const arg = rest.shift()!;
     const value = () => {
@@ -47,6 +50,7 @@ export function parseDoctorOptions(args: readonly string[], env: NodeJS.ProcessE
       return rest.shift()!;
     };
     if (arg === '--single') isSingle = true;
+    else if (arg === '--follow-loopback') followsLoopback = true;
     else if (arg === '--ignore') ignored.push(...value().split(/\s*,\s*/));
     else if (arg === '--sentinel-user') user = value();
     else if (arg === '--sentinel-pass') password = value();
@@ -68,7 +72,7 @@ export function parseDoctorOptions(args: readonly string[], env: NodeJS.ProcessE
     connectTimeoutMs: client.connectTimeoutMs || TIMEOUT_MS,
   });
   const sentinelLogin = user === '' && password === undefined ? undefined : { user, password };
-  return { client, isSingle, ignored, sentinelLogin };
+  return { client, isSingle, followsLoopback, ignored, sentinelLogin };
 }
 
 function addressOptions(arg: string): string[] {

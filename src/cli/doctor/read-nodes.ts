@@ -12,11 +12,13 @@ import { dial, handshakeOf, reportOf, shakeHands } from '../client/connection.js
 import type { DoctorOptions } from './doctor-options.js';
 import { explainFailure } from './failed-connection.js';
 import { isNeighbor, type Neighbor, neighborsOf } from './neighbors.js';
+import { findTranslation } from './translation.js';
 
 const AT_ONCE = 32;
 
 export async function readNodes({
   client,
+  followsLoopback,
   isSingle,
   sentinelLogin,
 }: DoctorOptions): Promise<(Reading | Failure)[]> {
@@ -28,9 +30,20 @@ export async function readNodes({
   const seen = new Set([first.address, first.text('run_id')]);
   const isNew = (name: string | undefined) => !seen.has(name) && Boolean(seen.add(name));
   const waiting: Neighbor[] = [];
+  const skipped = new Map<string, Failure>();
+  const skip = ({ host, port }: Neighbor, cause: string) => {
+    const address = addressText(host, port);
+    const reason = `${cause}, so a loopback address that it names may lead to another program. If it does not, add --follow-loopback.`;
+    skipped.set(address, { address, reason });
+  };
   const follow = (node: Reading, ownHost: string) => {
     const all = results.filter((result) => result instanceof Reading);
+    const translation = followsLoopback ? undefined : node.translation;
     for (const neighbor of neighborsOf(node, all)) {
+      if (translation !== undefined && isLocal(neighbor.host)) {
+        skip(neighbor, `${node.address} ${translation}`);
+        continue;
+      }
       const host = isLocal(neighbor.host) && !isLocal(ownHost) ? ownHost : neighbor.host;
       if (isNew(addressText(host, neighbor.port))) waiting.push({ ...neighbor, host });
     }
@@ -59,7 +72,7 @@ export async function readNodes({
     // The other nodes may reach one that the first regards as down.
     if (!isTree && waiting.length === 0) follow(first, client.host);
   }
-  return results;
+  return [...results, ...skipped.values()];
 }
 
 async function visit(options: ClientOptions, comparesNodes: boolean): Promise<Reading | Failure> {
@@ -86,6 +99,9 @@ async function visit(options: ClientOptions, comparesNodes: boolean): Promise<Re
     });
     const node = await readNode(address, (...args) => link.command(...args), comparesNodes);
     node.certificate = certificateOf(socket);
+    const namesOthers =
+      node.isInCluster || node.role === 'sentinel' || neighborsOf(node, [node]).length > 0;
+    if (comparesNodes && namesOthers) node.translation = await findTranslation(node, link, socket);
     return node;
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
