@@ -28,9 +28,11 @@ export class ConnectError extends CommandError {
 /** The server has refused a command of the handshake. */
 export class HandshakeError extends CommandError {
   readonly report: string;
+  readonly isOfSelect: boolean;
 
   constructor({ message }: Error, [name, first]: readonly Argument[]) {
     super(message);
+    this.isOfSelect = /^select$/i.test(String(name));
     // Never show the password.
     const command = /^auth$/i.test(String(name)) ? 'AUTH' : `${name} ${first}`;
     this.report = `${command} failed: ${message}`;

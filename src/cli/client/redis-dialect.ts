@@ -1,6 +1,6 @@
 /**
  * The dialect of redis-cli. An error reply is ordinary output, with exit status 0 unless -e is
- * given. A refused AUTH or SELECT is reported, and the command is sent all the same.
+ * given. A refused AUTH is reported, and the command is sent all the same.
  */
 import type { TypedReply } from '../../resp/reply-tagger.js';
 import { CommandError } from '../../server/network/link.js';

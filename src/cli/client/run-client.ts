@@ -5,6 +5,7 @@
 
 import { DESCRIPTOR_VARIABLE } from '../../library/remote/descriptor.js';
 import { CommandError } from '../../server/network/link.js';
+import { hideSecretArguments } from '../process-arguments.js';
 import { UsageError } from '../usage-error.js';
 import { type ClientOptions, type Program, parseClientOptions } from './client-options.js';
 import { commandWords } from './command-words.js';
@@ -19,6 +20,7 @@ const PASSWORD_WARNING =
 
 /** Runs the client as this process. */
 export async function runClientProcess(args: readonly string[], program: Program): Promise<void> {
+  hideSecretArguments();
   // EPIPE is normal, as in `respd cli MONITOR | head`.
   process.stdout.on('error', ({ code }: NodeJS.ErrnoException) =>
     process.exit(code === 'EPIPE' ? 0 : 1),
@@ -84,6 +86,7 @@ async function runInDialect(options: ClientOptions, stdio: Stdio): Promise<numbe
     if (!stdio.stdin.isTTY) {
       // A subscriber that waits for more input fails when its connection ends.
       dialect.session.onSubscriptionsLost = (error) => stdio.stdin.destroy(error);
+      dialect.session.isUnattended = true;
       return await dialect.runPiped();
     }
     await dialect.prepareTerminal();

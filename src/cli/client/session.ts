@@ -1,21 +1,29 @@
 /**
  * The client's connection for commands. After a disconnect or a redirection it reconnects, as the
- * same user and to the same database.
+ * same user and to the same database. No command goes to another database than the one asked for.
  */
 
 import { redirectionOf } from '../../resp/redirection.js';
 import type { TypedReply } from '../../resp/reply-tagger.js';
 import { CommandError, Link } from '../../server/network/link.js';
+import { UsageError } from '../usage-error.js';
 import type { ClientOptions } from './client-options.js';
 import {
   addressOf,
   dial,
   type Handshake,
+  type HandshakeError,
   handshakeOf,
   MAX_REDIRECTIONS,
   shakeHands,
 } from './connection.js';
 import { SUBSCRIPTION_COMMAND, Subscriptions } from './subscriptions.js';
+
+/** The commands that may lead to the database after a refused SELECT. */
+const MAY_SELECT = /^(auth|hello|select|reset|quit)$/;
+
+/** A command was held back, because it would have run in another database. */
+export class NotSelectedError extends UsageError {}
 
 export interface SessionEvents {
   /** @param request undefined for a message of MONITOR or Pub/Sub */
@@ -32,6 +40,8 @@ export class Session {
   aroundMessage = (show: () => void): void => show();
   /** Called if a subscribed connection ends between commands. */
   onSubscriptionsLost: (error: CommandError) => void = () => {};
+  /** Nobody reads the replies, so a refused SELECT among the commands counts like that of -n. */
+  isUnattended = false;
   private readonly subscriptions = new Subscriptions();
   private interruption = new AbortController();
   private link: Link | undefined = undefined;
@@ -39,6 +49,8 @@ export class Session {
   private readonly handshake: Handshake;
   /** The server has refused a handshake command, which AUTH may make possible. */
   private isHandshakeIncomplete = false;
+  /** The error code with which the server has refused the handshake's SELECT. */
+  private selectRefusal: string | undefined = undefined;
 
   constructor(
     private readonly options: ClientOptions,
@@ -85,13 +97,14 @@ export class Session {
    * Sends a command and shows its reply. For MONITOR it shows all messages until the
    * connection ends.
    * @returns false for an error reply
-   * @throws CommandError if there is no connection
+   * @throws CommandError if there is no connection; NotSelectedError
    */
   async run(words: readonly Buffer[]): Promise<boolean> {
     const name = String(words[0]).toLowerCase();
     let isAsked = false;
     for (let redirections = 0; ; redirections++) {
       const link = await this.connected();
+      this.checkDatabase(name);
       if (isAsked) await link.command('ASKING');
       const reply = await this.ask(link, name, words);
       if (reply === undefined) return true;
@@ -102,9 +115,10 @@ export class Session {
         redirections < MAX_REDIRECTIONS;
       if (target === undefined || !mayFollow) {
         const hasWorked = reply.type !== 'error';
-        this.note(name, words, hasWorked);
+        this.note(name, words, reply);
         this.events.onReply(reply, words);
-        if (name === 'auth' && hasWorked && this.isHandshakeIncomplete && !this.isInTransaction)
+        const hasLoggedIn = hasWorked && (name === 'auth' || name === 'hello');
+        if (hasLoggedIn && this.isHandshakeIncomplete && !this.isInTransaction)
           await this.sendHandshake(link);
         return hasWorked;
       }
@@ -158,6 +172,7 @@ export class Session {
 
   private async sendHandshake(link: Link): Promise<void> {
     const { onRefusal } = this.events;
+    this.selectRefusal = undefined;
     try {
       await shakeHands(link, this.handshake);
       this.isHandshakeIncomplete = false;
@@ -167,8 +182,28 @@ export class Session {
         throw error;
       }
       this.isHandshakeIncomplete = true;
-      onRefusal(error as CommandError);
+      const refusal = error as HandshakeError;
+      onRefusal(refusal);
+      this.selectRefusal = refusal.isOfSelect ? refusal.code : await this.trySelect(link);
     }
+  }
+
+  /** Sends the SELECT that another refusal may have prevented. @returns the code of its error */
+  private async trySelect(link: Link): Promise<string | undefined> {
+    const words = this.handshake.get('select');
+    try {
+      if (words !== undefined) await link.command(...words);
+      return undefined;
+    } catch (error) {
+      return (error as CommandError).code;
+    }
+  }
+
+  private checkDatabase(name: string): void {
+    // Until a login, the server refuses the commands itself.
+    if ([undefined, 'NOAUTH'].includes(this.selectRefusal) || MAY_SELECT.test(name)) return;
+    const db = this.handshake.get('select')?.[1] ?? '';
+    throw new NotSelectedError(`The command was not sent, because SELECT ${db} has failed.`);
   }
 
   /** @returns undefined if there is no reply to show */
@@ -230,9 +265,17 @@ export class Session {
     return this.subscriptions.note(message, isResp3);
   }
 
-  private note(name: string, words: readonly Buffer[], hasWorked: boolean): void {
+  private note(name: string, words: readonly Buffer[], reply: TypedReply): void {
     if (['exec', 'discard', 'reset'].includes(name)) this.isInTransaction = false;
-    if (!hasWorked || this.isInTransaction) return;
+    if (this.isInTransaction) return;
+    if (reply.type === 'error') {
+      if (name !== 'select' || !this.isUnattended) return;
+      this.handshake.set(name, words);
+      this.isHandshakeIncomplete = true;
+      [this.selectRefusal] = String(reply.bytes).split(' ');
+      return;
+    }
+    if (name === 'select' || name === 'reset') this.selectRefusal = undefined;
     if (name === 'multi') this.isInTransaction = true;
     if (name === 'reset') this.handshake.clear();
     if (name === 'reset' || name === 'quit') this.subscriptions.clear();

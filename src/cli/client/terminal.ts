@@ -7,6 +7,7 @@ import { complete, hint } from '../../app/command-help.js';
 import { CommandError } from '../../server/network/link.js';
 import type { Dialect } from './dialect.js';
 import { HistorySearch, replaceLine } from './history-search.js';
+import { NotSelectedError } from './session.js';
 import type { Stdio } from './stdio.js';
 
 const HISTORY_LINES = 1000;
@@ -56,8 +57,9 @@ async function runLines(editor: Interface, dialect: Dialect, { stdout }: Stdio):
     if (!isClosed && editor.line !== '') replaceLine(editor, '');
   };
   const fail = (error: unknown) => {
-    if (!(error instanceof CommandError)) throw error;
-    stdout.write(`${dialect.failureText(error)}\n`);
+    if (error instanceof NotSelectedError) stdout.write(`${error.message}\n`);
+    else if (error instanceof CommandError) stdout.write(`${dialect.failureText(error)}\n`);
+    else throw error;
     discardInput();
   };
   session.aroundMessage = (show) => {

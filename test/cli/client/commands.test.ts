@@ -66,7 +66,6 @@ describeWithRedisCli('redis-cli commands', () => {
     '-r 0 ping',
     '--json hgetall missing',
     'echo -n',
-    '-n 99 ping',
     "-n '' ping",
     '--name worker client getname',
     "--name 'a b' ping",
