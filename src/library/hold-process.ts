@@ -12,7 +12,7 @@ const SIGNALS = ['SIGINT', 'SIGTERM'];
 /** How soon the process ends after a client's SHUTDOWN. */
 const CHECK_MS = 500;
 /** Marks the observers of all servers, and of all copies of respd in the process. */
-const OBSERVER = Symbol.for('respd.signalObserver');
+export const OBSERVER = Symbol.for('respd.signalObserver');
 
 /**
  * If the application has handled a signal and has nothing left to do, this closes the server, which saves its data.

@@ -8,7 +8,8 @@ import { createServer } from './create-server.js';
 import type { EmbeddedServer } from './embedded-server.js';
 import { setVariables, variablesOf } from './environment.js';
 import { holdProcess } from './hold-process.js';
-import { type CreateServerOptions, fingerprintOf, givenOptions } from './own-options.js';
+import { type CreateServerOptions, fingerprintOf, givenOptions, isOn } from './own-options.js';
+import { saveAtExit } from './save-at-exit.js';
 import type { RespdServer } from './server-types.js';
 
 /** Options of `sharedServer` and of the Vite plugin: those of `createServer`, and `name`. */
@@ -61,11 +62,12 @@ async function start(options: CreateServerOptions, unregister: () => void): Prom
     const holdsProcess = options.keepsProcess === undefined && !isTestProcess();
     const server = await createServer(holdsProcess ? { ...options, keepsProcess: false } : options);
     const release = holdsProcess ? holdProcess(server as EmbeddedServer) : undefined;
+    const endWatch = isOn(options.save) ? saveAtExit(server as EmbeddedServer) : undefined;
     const close = server.close.bind(server);
     server.close = () => {
       unregister();
       release?.();
-      return close();
+      return close().finally(endWatch);
     };
     return server;
   } catch (error) {

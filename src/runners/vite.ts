@@ -42,7 +42,7 @@ export function respd(options: SharedServerOptions = {}): RespdPlugin {
       server = await sharedServer({ ...options, keepsProcess: options.keepsProcess ?? false });
       const count = references.get(server) ?? 0;
       references.set(server, count + 1);
-      const url = server.url.replace(/(?<=\/\/):.*@|\?password=.*/, '');
+      const url = server.url.replace(/(?<=\/\/)default:.*@|\?password=.*/, '');
       if (count > 0) return;
       config.logger.info(`  respd is listening on ${url}`);
       const { webUrl } = server as EmbeddedServer;

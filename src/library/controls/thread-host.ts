@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { parentPort, workerData } from 'node:worker_threads';
 import { LEVELS } from '../caller-log.js';
 import { describeError } from '../remote/errors.js';
-import type { ThreadData, ThreadMessage } from '../remote/thread.js';
+import { type ThreadData, ThreadEnd, type ThreadMessage } from '../remote/thread.js';
 import { startControlled } from './controlled-server.js';
 
 export async function hostInThread(): Promise<void> {
-  const { plan, hasLog } = workerData as ThreadData;
+  const { end, hasLog, plan } = workerData as ThreadData;
   const send = (message: ThreadMessage) => parentPort!.postMessage(message);
   const methods = LEVELS.map((level) => [level, (line: string) => send({ level, line })]);
   const log = hasLog ? Object.fromEntries(methods) : undefined;
@@ -17,9 +17,12 @@ export async function hostInThread(): Promise<void> {
     send({ descriptor: server.descriptor });
     await once(parentPort!, 'message');
     await server.close();
+    Atomics.store(end, 0, ThreadEnd.Closed);
   } catch (error) {
     send({ error: describeError(error as Error) });
+    Atomics.store(end, 0, ThreadEnd.Failed);
   }
+  Atomics.notify(end, 0);
   // This ends only the thread.
   process.exit();
 }

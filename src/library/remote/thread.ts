@@ -1,5 +1,5 @@
 /**
- * Runs a host in a worker thread, which ends with the process. Messages carry only its start, the server log and its
+ * Runs a host in a worker thread, which ends with the process, after it has saved its data. Messages carry only its start, the server log and its
  * end. Everything else goes through its control port.
  */
 import { rmSync } from 'node:fs';
@@ -9,6 +9,7 @@ import { warnApplication } from '../../platform/guarded.js';
 import { isTestProcess } from '../../platform/test-process.js';
 import type { Log } from '../../server/api/log.js';
 import { logOfCaller } from '../caller-log.js';
+import { writerOf } from '../own-options.js';
 import type { Descriptor, Hosted, Plan } from './descriptor.js';
 import { type ErrorFields, reviveError } from './errors.js';
 import { expectPortable, hostEnvironment, hostProgram } from './host-program.js';
@@ -16,7 +17,13 @@ import { expectPortable, hostEnvironment, hostProgram } from './host-program.js'
 export interface ThreadData {
   readonly plan: Plan;
   readonly hasLog: boolean;
+  /** Shared memory, in which the thread sets its `ThreadEnd`. */
+  readonly end: Int32Array;
 }
+
+export const ThreadEnd = { Running: 0, Closed: 1, Failed: 2 } as const;
+/** How long the exit of the process waits for a thread's save. */
+const EXIT_TIMEOUT_MS = 60_000;
 
 export type ThreadMessage =
   | { readonly descriptor: Descriptor }
@@ -29,7 +36,8 @@ export async function startThread(plan: Plan): Promise<Hosted> {
   expectPortable(plan.options);
   const { log: given, ...options } = plan.options;
   const log = logOfCaller(given, undefined);
-  const workerData: ThreadData = { plan: { ...plan, options }, hasLog: given !== undefined };
+  const end = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  const workerData: ThreadData = { plan: { ...plan, options }, hasLog: given !== undefined, end };
   const worker = new Worker(hostProgram(), {
     workerData,
     env: { ...hostEnvironment(), NODE_NO_WARNINGS: '1' },
@@ -57,11 +65,14 @@ export async function startThread(plan: Plan): Promise<Hosted> {
     void exited.then(() => reject(failure ?? new Error('The thread of the server has ended.')));
   });
   if (!(options.keepsProcess ?? !isTestProcess())) worker.unref();
+  const atExit = (listener: () => void) => {
+    process.once('exit', listener);
+    void exited.then(() => process.off('exit', listener));
+  };
+  if (writerOf(options) !== undefined) atExit(() => closeNow(worker, end));
   if (options.tls) {
     // A thread that ends with the process cannot delete its temporary certificate.
-    const remove = () => rmSync(dirname(descriptor.caFile), { recursive: true, force: true });
-    process.once('exit', remove);
-    void exited.then(() => process.off('exit', remove));
+    atExit(() => rmSync(dirname(descriptor.caFile), { recursive: true, force: true }));
   }
   return {
     descriptor,
@@ -72,4 +83,13 @@ export async function startThread(plan: Plan): Promise<Hosted> {
       if (failure !== undefined) throw failure;
     },
   };
+}
+
+/** Blocks until the thread has closed its server, because an exiting process has no further turn. */
+function closeNow(worker: Worker, end: Int32Array): void {
+  worker.postMessage('close');
+  Atomics.wait(end, 0, ThreadEnd.Running, EXIT_TIMEOUT_MS);
+  if (Atomics.load(end, 0) === ThreadEnd.Closed) return;
+  process.stderr.write('respd could not save its data at exit.\n');
+  process.exitCode ||= 1;
 }
