@@ -21,7 +21,7 @@ export const MAX_PAYLOAD_BYTES = 512 * 1024 * 1024;
 const MAX_LINE_BYTES = 5 * MAX_PAYLOAD_BYTES;
 const LONG_LINE_BYTES = 16 * 1024;
 const LF = 10;
-const CR = 13;
+const BLANKS = Buffer.from(' \t\r');
 const HASH_SIGN = 35;
 
 /** The commands for the TTLs of hash fields and of set members. */
@@ -77,7 +77,7 @@ export async function* readEntries(source: AsyncIterable<Uint8Array>): AsyncGene
   let entry: Entry | undefined;
   let number = 0;
   for await (const bytes of splitLines(source)) {
-    const line = ++number === 1 ? withoutByteOrderMark(bytes) : bytes;
+    const line = withoutBlanks(++number === 1 ? withoutByteOrderMark(bytes) : bytes);
     if (line.length === 0) continue;
     if (line[0] === HASH_SIGN) {
       const text = line.toString('latin1', 0, HEADER.length + 1);
@@ -105,6 +105,12 @@ function withoutByteOrderMark(line: Buffer): Buffer {
   return line.toString('hex', 0, 3) === 'efbbbf' ? line.subarray(3) : line;
 }
 
+/** Editors, mail and here-documents add blanks around a line. None belongs to a value, which is quoted. */
+function withoutBlanks(line: Buffer): Buffer {
+  const isText = (byte: number) => !BLANKS.includes(byte);
+  return line.subarray(Math.max(line.findIndex(isText), 0), line.findLastIndex(isText) + 1);
+}
+
 function parseLine(line: Buffer, previous: Entry | undefined): Entry | FieldTtl | undefined {
   // Each word becomes an object, so those of a long line are counted first.
   if (line.length > LONG_LINE_BYTES && countArgs(line) > 6) return undefined;
@@ -124,7 +130,7 @@ function parseLine(line: Buffer, previous: Entry | undefined): Entry | FieldTtl 
 async function* splitLines(source: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
   const splitter = new LineSplitter();
   for await (const chunk of source) {
-    for (const line of splitter.push(chunk)) yield line.at(-1) === CR ? line.subarray(0, -1) : line;
+    yield* splitter.push(chunk);
     if (splitter.pendingBytes > MAX_LINE_BYTES)
       throw new TransferError('A line is too long for an export.');
   }

@@ -4,9 +4,10 @@
  * It is no snapshot: each value is read at its own moment. A key that exists throughout is in the
  * export, or the export fails.
  */
-import { type Argument, CommandError } from '../server/network/link.js';
+import { type Argument, CommandError, optional, type Reply } from '../server/network/link.js';
 import { HEADER, TRAILER } from '../text/export-marks.js';
 import { quoteBytes } from '../text/quote.js';
+import { hasCompactionRule, isTimeSeries } from './compaction-rules.js';
 import { type Entry, entryLines, FIELD_COMMANDS, MAX_PAYLOAD_BYTES } from './export-file.js';
 import { type Field, PayloadConverter, timedType, untimedPayload } from './payloads.js';
 import { BATCH_BYTES, BATCH_KEYS, TransferError } from './peer.js';
@@ -27,6 +28,8 @@ export interface ExportCounts {
   vanished: number;
   /** An estimate of the keys that SCAN has visited, matching or not. Compare it with DBSIZE. */
   scanned: number;
+  /** Exported time series that have compaction rules, which the file lacks. */
+  withRules: number;
 }
 
 export interface ExportOptions {
@@ -44,7 +47,7 @@ export async function* exportKeys(
   sources: readonly Source[],
   options: ExportOptions = {},
 ): AsyncGenerator<Buffer> {
-  const counts = { exported: 0, vanished: 0, scanned: 0 };
+  const counts = { exported: 0, vanished: 0, scanned: 0, withRules: 0 };
   const slots = await slotOwners(sources);
   // It goes with the first keys, so that an early refusal leaves no output.
   const header = [Buffer.from(`${HEADER}\n`)];
@@ -84,12 +87,21 @@ async function* readBatches(
       counts.scanned += batch.length - later.length;
       counts.exported += entries.length;
       counts.vanished += results.filter((result) => result === 'vanished').length;
+      counts.withRules += await countWithRules(source, entries);
       const largest = Math.max(1, ...entries.map(({ payload }) => payload.length));
       size = later.length > 0 ? batch.length - later.length : 2 * size;
       size = Math.min(size, BATCH_KEYS, Math.ceil(BATCH_BYTES / largest));
       yield entries;
     }
   } while (cursor !== '0');
+}
+
+async function countWithRules(source: Source, entries: readonly Entry[]): Promise<number> {
+  const series = entries.filter(({ payload }) => isTimeSeries(payload as Buffer));
+  const infos = await Promise.all(
+    series.map(({ key }) => optional(source.command('TS.INFO', key))),
+  );
+  return infos.filter((info) => info !== null && hasCompactionRule(info as Reply[])).length;
 }
 
 /**

@@ -48,6 +48,26 @@ test('an export leaves the idle times, and warns of a disconnected replica', asy
   expect(await ask('OBJECT IDLETIME k')).toBe(':60');
 });
 
+test('an export warns of the compaction rules that it lacks', async () => {
+  const server = await opened.start({}, ['TS.CREATE raw', 'TS.CREATE hourly']);
+  expect((await cli(server, '--export -')).err).not.toContain('compaction');
+  await server.run('TS.CREATERULE raw hourly AGGREGATION avg 3600000');
+  expect((await cli(server, '--export -')).err).toContain('compaction rules of 2 time series');
+});
+
+test.each([
+  ['trailing spaces', ' \t\n'],
+  ['trailing spaces and CRLF', '  \r\n'],
+  ['lines of spaces', '\n   \n'],
+  ['indentation', '\n  '],
+])('an export with %s is imported, with the spaces in its values', async (_, lineEnd) => {
+  const server = await opened.start({ data: { ' k ': ' v ' } });
+  const file = (await cli(server, '--export -')).out.replaceAll('\n', lineEnd);
+  await server.run('FLUSHALL');
+  expect((await cli(server, '--import -', ` \n${file}`)).status).toBe(0);
+  expect(server.server.call('GET', ' k ')).toBe(' v ');
+});
+
 test('a failed or interrupted export leaves the old file', async () => {
   const server = await opened.start({ user: 'r on >p ~a +@read' }, ['MSET a 1 b 2']);
   const file = oldFile();

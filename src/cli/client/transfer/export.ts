@@ -7,6 +7,7 @@ import { pipeline } from 'node:stream/promises';
 import { openNewFile } from '../../../persistence/new-file.js';
 import { optional } from '../../../server/network/link.js';
 import { quoteBytes } from '../../../text/quote.js';
+import { rulesWarning } from '../../../transfer/compaction-rules.js';
 import { exportKeys } from '../../../transfer/export-keys.js';
 import type { Source } from '../../../transfer/sources.js';
 import { patternOf } from '../tools/scan.js';
@@ -30,7 +31,7 @@ export async function runExport(transfer: Transfer): Promise<number> {
         'Warning: this replica is not connected to its master, so its data may be old or missing.',
       );
   }
-  let last = { exported: 0, vanished: 0 };
+  let last = { exported: 0, vanished: 0, withRules: 0 };
   const chunks = exportKeys(sources, {
     pattern: patternOf(options),
     onProgress(counts) {
@@ -42,6 +43,7 @@ export async function runExport(transfer: Transfer): Promise<number> {
   else await save(options.transferFile, chunks, signal);
   say(`Exported ${keys(last.exported)} from database ${options.db}.`);
   if (last.vanished > 0) say(`Deleted or expired during the export: ${keys(last.vanished)}.`);
+  if (last.withRules > 0) say(`Warning: ${rulesWarning(last.withRules)}`);
   if (others.length > 0)
     say(`Other databases with keys: ${others.join(', ')}. Choose one with -n.`);
   return 0;
