@@ -16,7 +16,6 @@ import { networkPeer } from '../server/clients/peers.js';
 import { Link } from '../server/network/link.js';
 import { Connections, type Credentials, introduce } from './connections.js';
 
-const COOKIE = 'respd_session';
 const TOKEN_BYTES = 24;
 /** A session expires after this long without a request. */
 const IDLE_MS = 15 * 60 * 1000;
@@ -30,6 +29,8 @@ export class Session {
   revocations: number | undefined = undefined;
   private last: Promise<unknown> = Promise.resolve();
   readonly connections: Connections;
+  /** The connections of the console's running commands, which may block. They end with the session. */
+  readonly commands = new Set<Connections>();
 
   /**
    * @param client the server's end of the link
@@ -114,7 +115,7 @@ export class Sessions {
 
   end(session: Session): void {
     this.byToken.delete(session.token);
-    session.connections.close();
+    for (const connections of [session.connections, ...session.commands]) connections.close();
   }
 
   endAll(): void {
@@ -134,9 +135,9 @@ export class Sessions {
   }
 
   /** The Set-Cookie value for a session. An empty token deletes the cookie. */
-  static cookie(token: string): string {
+  static cookie(request: IncomingMessage, token: string): string {
     const age = token === '' ? '; Max-Age=0' : '';
-    return `${COOKIE}=${token}; HttpOnly; SameSite=Strict; Path=/${age}`;
+    return `${cookieName(request)}=${token}; HttpOnly; SameSite=Strict; Path=/api${age}`;
   }
 
   private expire(): void {
@@ -148,10 +149,15 @@ export class Sessions {
   }
 }
 
+/** All ports of a host share their cookies, so the name has the port that the browser has used. */
+function cookieName({ headers, socket }: IncomingMessage): string {
+  return `respd_session_${/:(\d+)$/.exec(headers.host ?? '')?.[1] ?? socket.localPort}`;
+}
+
 function cookieOf(request: IncomingMessage): string {
   for (const part of (request.headers.cookie ?? '').split(';')) {
     const [name, value] = part.trim().split('=');
-    if (name === COOKIE) return value ?? '';
+    if (name === cookieName(request)) return value ?? '';
   }
   return '';
 }

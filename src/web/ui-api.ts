@@ -63,13 +63,13 @@ export class UiApi {
       throw new HttpError(404, 'A Sentinel has no keys and no slow log.');
     }
     // Every page polls the doctor, also one that has been left open. That must not prolong a
-    // session or delay its requests. Nor may it set the cookie, which all ports of a host share.
+    // session or delay its requests. Nor may it set the cookie, which a login may have just set.
     const isPoll = name === 'doctor';
     const known = this.sessions.find(request, { isUse: !isPoll });
     const session = known ?? this.sessions.begin(request);
     const headers: Record<string, string> = {};
     if (known === undefined && isPoll) response.once('close', () => this.sessions.end(session));
-    else if (known === undefined) headers['Set-Cookie'] = Sessions.cookie(session.token);
+    else if (known === undefined) headers['Set-Cookie'] = Sessions.cookie(request, session.token);
     const { history } = this;
     const { connections, link } = session;
     const ask = endpoint ?? (() => describe(session, this.server));
@@ -107,14 +107,14 @@ export class UiApi {
     if (before !== undefined) this.sessions.end(before);
     this.sessions.admit(session);
     sendJson(response, 200, await describe(session, this.server), {
-      'Set-Cookie': Sessions.cookie(session.token),
+      'Set-Cookie': Sessions.cookie(request, session.token),
     });
   }
 
   private logout(request: IncomingMessage, response: ServerResponse): void {
     const session = this.sessions.find(request);
     if (session !== undefined) this.sessions.end(session);
-    sendJson(response, 200, {}, { 'Set-Cookie': Sessions.cookie('') });
+    sendJson(response, 200, {}, { 'Set-Cookie': Sessions.cookie(request, '') });
   }
 }
 
@@ -141,6 +141,10 @@ async function runAction<R extends ActionRoute>(
   const body = await readJson<RequestOf<R> | DatabaseRequest>(response, COMMANDS_MAX_BYTES);
   // The session may have ended while the body arrived.
   expectAuthorized(session);
+  if (route === 'command') {
+    session.commands.add(connections);
+    response.once('close', () => session.commands.delete(connections));
+  }
   await connections.select(String(body['db'] ?? 0));
   const refusal = (words: readonly Buffer[]) => local.refusal(words);
   sendJson(response, 200, await ACTIONS[route]({ connections, body, refusal }));

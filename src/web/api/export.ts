@@ -8,6 +8,8 @@ import type { Server } from '../../app/server.js';
 import { setImmediate } from '../../platform/timers.js';
 import { ClientGate } from '../../server/api/client.js';
 import { optional } from '../../server/network/link.js';
+import { globMatch } from '../../text/glob.js';
+import { rulesWarning } from '../../transfer/compaction-rules.js';
 import { type ExportCounts, exportKeys } from '../../transfer/export-keys.js';
 import { timedType } from '../../transfer/payloads.js';
 import { FIELD_BYTES } from '../../transfer/peer.js';
@@ -20,6 +22,7 @@ import { expectRoom, readJson } from '../json-body.js';
 import type { Session } from '../sessions.js';
 import { connectAsUser, expectAuthorized, expectType } from '../user-request.js';
 import { filteredMasters, filterOf, type KeyFilter } from './key-scan.js';
+import { exactMatch } from './keys.js';
 
 const BODY_MAX_BYTES = 64 * 1024;
 const EVENT_TEXT_BYTES = 256 * 1024;
@@ -54,29 +57,53 @@ async function* events(
   keepSession: () => void,
 ): AsyncGenerator<string> {
   let exported = 0;
+  let withRules = 0;
   let warning: string | undefined;
   const event = (fields: Omit<ReplyOf<'export'>, 'exported'>) =>
     `data: ${JSON.stringify({ exported, ...fields })}\n\n`;
   const onProgress = (counts: ExportCounts) => {
     keepSession();
-    exported = counts.exported;
+    ({ exported, withRules } = counts);
   };
   try {
     const masters = await filteredMasters(connections, filter, (text) => {
       warning = text;
     });
-    for await (const chunk of exportKeys(masters.map(withinHeap), { onProgress })) {
+    const sources = await withExactMatch(masters, connections, filter);
+    for await (const chunk of exportKeys(sources.map(withinHeap), { onProgress })) {
       for (let at = 0; at < chunk.length; at += EVENT_TEXT_BYTES) {
         yield event({ text: chunk.toString('latin1', at, at + EVENT_TEXT_BYTES) });
         await new Promise((resolve) => setImmediate(resolve));
       }
     }
-    yield event({ isComplete: true, warning });
+    const warnings = [warning, rulesWarning(withRules)].filter(Boolean);
+    yield event({ isComplete: true, warning: warnings.join(' ') || undefined });
   } catch (error) {
     const { message, status } = asHttpError(error);
     if (status === 500) log.warning(`Internal error during an export: ${String(error)}`);
     yield event({ error: message });
   }
+}
+
+/** The search also lists the key that the pattern names, such as `cart[1]`, which SCAN does not find. */
+async function withExactMatch(
+  masters: readonly Source[],
+  connections: Connections,
+  filter: KeyFilter,
+): Promise<readonly Source[]> {
+  const { match } = filter;
+  if (globMatch(match, match, 0, match.length)) return masters;
+  if ((await exactMatch(connections, filter)).length === 0) return masters;
+  const owner = connections.locate(match)?.node ?? '';
+  return masters.map((master) => ({
+    ...master,
+    async command(...args) {
+      const reply = await master.command(...args);
+      if (master.address === owner && args[0] === 'SCAN' && args[1] === '0')
+        (reply as [Buffer, Buffer[]])[1].push(match);
+      return reply;
+    },
+  }));
 }
 
 /** Refuses a key with field TTLs whose conversion would exhaust this server's heap. */

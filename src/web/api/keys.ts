@@ -39,7 +39,7 @@ export async function keys({ connections, query }: ApiRequest<'keys'>): Promise<
   return { ...slice, keys: [...exact, ...(await describeKeys(connections, names))] };
 }
 
-async function exactMatch(
+export async function exactMatch(
   connections: Connections,
   { match, prefix, type }: KeyFilter,
 ): Promise<ListedKey[]> {

@@ -74,7 +74,7 @@ export interface ExportEvent {
   /** The next part of the file. */
   text?: string;
   isComplete?: true;
-  /** With `isComplete`: the reason that keys may be missing nonetheless. */
+  /** With `isComplete`: what the file may lack nonetheless. */
   warning?: string | undefined;
   error?: string;
 }

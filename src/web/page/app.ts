@@ -1,7 +1,7 @@
 /** The entry point of the web UI: starts the session, and routes to a view by the URL hash. */
 
 import type { SessionInfo, SessionReply } from '../contract/status.js';
-import { showConsole } from './console.js';
+import { clearHistory, showConsole } from './console.js';
 import { ApiError, ask, byId, type Viewer } from './dom.js';
 import { showKeys } from './keys/keys.js';
 import { showMemory } from './keys/memory.js';
@@ -16,6 +16,7 @@ import { showNodes } from './status/nodes.js';
 import { showOverview } from './status/overview.js';
 import { showSlowLog } from './status/slow-log.js';
 import { setUpTheme } from './theme.js';
+import { hasDrafts } from './values/drafts.js';
 
 const VIEWS: Record<string, (main: HTMLElement, viewer: Viewer) => void> = {
   overview: showOverview,
@@ -35,6 +36,9 @@ const SENTINEL_VIEWS = ['overview', 'clients', 'console', 'pubsub'];
 
 /** Undefined while a login is required. */
 let session: SessionInfo | undefined;
+/** The user of the last session, and the URL hash of a view that waits, hidden, for a new login. */
+let lastUser: string | undefined;
+let hiddenView: string | undefined;
 let currentView = new AbortController();
 let currentSession = new AbortController();
 
@@ -44,6 +48,8 @@ function leave() {
   currentView = new AbortController();
   byId('status').textContent = '';
   byId('main').replaceWith(byId('main').cloneNode());
+  byId('main').hidden = false;
+  hiddenView = undefined;
 }
 
 function route() {
@@ -71,7 +77,14 @@ function failed(error: unknown) {
 function enter(next: SessionInfo | undefined) {
   session = next;
   showSession(next);
-  route();
+  const isOtherUser = next !== undefined && next.user !== lastUser;
+  lastUser = next?.user ?? lastUser;
+  if (isOtherUser) clearHistory();
+  // A view with unsaved input outlasts an expired session, but only for the same user.
+  if (next === undefined && hasDrafts()) hiddenView ??= location.hash;
+  else if (!isOtherUser && hiddenView === location.hash) hiddenView = undefined;
+  else route();
+  byId('main').hidden = hiddenView !== undefined;
   currentSession.abort();
   currentSession = new AbortController();
   if (next === undefined) showLogin();
@@ -82,12 +95,17 @@ function onSession(reply: SessionReply) {
   enter(reply.needsLogin ? undefined : reply);
 }
 
+function beforeLogout() {
+  leave();
+  clearHistory();
+}
+
 function begin() {
   ask('session').then(onSession).catch(failed);
 }
 
 setUpTheme();
-setUpLogin({ onLogin: onSession, onLogout: begin, beforeLogout: leave, failed });
+setUpLogin({ onLogin: onSession, onLogout: begin, beforeLogout, failed });
 byId('skip').addEventListener('click', (event) => {
   // Following the link would change the hash, and with it the view.
   event.preventDefault();

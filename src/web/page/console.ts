@@ -7,7 +7,12 @@ const STEPS: Record<string, number> = { ArrowUp: -1, ArrowDown: 1 };
 /** The command history. */
 const typed: string[] = [];
 
-export function showConsole(main: HTMLElement, { failed, mayWrite }: Viewer) {
+/** The history may hold passwords, so the next user must not get it. */
+export function clearHistory() {
+  typed.length = 0;
+}
+
+export function showConsole(main: HTMLElement, { failed, mayWrite, signal }: Viewer) {
   if (!mayWrite) {
     main.append(
       el(
@@ -42,7 +47,8 @@ export function showConsole(main: HTMLElement, { failed, mayWrite }: Viewer) {
     replies.hidden = false;
     replies.prepend(el('div', {}, el('code', { class: 'note' }, `> ${line}`), reply));
     replies.children[KEPT_REPLIES]?.remove();
-    const { isError, text } = await act('command', { db: database.value, line }).catch((error) => {
+    const request = { db: database.value, line };
+    const { isError, text } = await act('command', request, signal).catch((error) => {
       if (error.status === 401) failed(error);
       return { isError: true, text: error.message };
     });

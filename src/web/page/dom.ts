@@ -135,20 +135,23 @@ export function ask<R extends EndpointRoute>(
 
 export function post<R extends ActionRoute | LoginRoute>(
   route: R,
-  body: RequestOf<R>,
+  request: RequestOf<R>,
+  signal: AbortSignal | null = null,
 ): Promise<ReplyOf<R>> {
   const headers = { 'Content-Type': 'application/json' };
-  return answer(fetch(`/api/${route}`, { method: 'POST', headers, body: JSON.stringify(body) }));
+  const body = JSON.stringify(request);
+  return answer(fetch(`/api/${route}`, { method: 'POST', headers, body, signal }));
 }
 
-/** Runs an action of the JSON API. */
+/** Runs an action of the JSON API. @param signal closes its connection, which ends a blocked command */
 export async function act<R extends ActionRoute>(
   route: R,
   body: RequestOf<R>,
+  signal?: AbortSignal,
 ): Promise<ReplyOf<R>> {
   // The session may have expired while the tab was idle.
   await ask('session');
-  return post(route, body);
+  return post(route, body, signal);
 }
 
 export async function upload<R extends UploadRoute>(

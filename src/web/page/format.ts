@@ -30,9 +30,10 @@ export function usec(usec: number) {
   return `${usec < 10 ? usec.toFixed(2) : Math.round(usec)} µs`;
 }
 
-export function duration(seconds: number) {
-  if (seconds < 60) return `${Math.round(seconds)} s`;
-  if (seconds < 3600) return `${Math.floor(seconds / 60)} min ${Math.round(seconds % 60)} s`;
+export function duration(exactSeconds: number) {
+  const seconds = Math.round(exactSeconds);
+  if (seconds < 60) return `${seconds} s`;
+  if (seconds < 3600) return `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
   if (seconds < 86400)
     return `${Math.floor(seconds / 3600)} h ${Math.floor((seconds % 3600) / 60)} min`;
   return `${Math.floor(seconds / 86400)} d ${Math.floor((seconds % 86400) / 3600)} h`;

@@ -3,6 +3,7 @@ import type { Named } from '../contract/common.js';
 import { ApiError, el, nameElement } from './dom.js';
 import { encode, linkTo } from './names.js';
 import { reloaders } from './refresh.js';
+import { keepDrafts } from './values/drafts.js';
 
 export interface Chosen {
   db: string;
@@ -38,7 +39,8 @@ export function region(failed: (error: unknown) => void, props: Record<string, u
     if (!isLatest()) return;
     if (!hasFailed) reloaders.set(element, () => load(isLatest));
     element.ariaBusy = null;
-    element.replaceChildren(...content.filter((part) => part !== false));
+    const parts = content.filter((part) => part !== false);
+    keepDrafts(element, () => element.replaceChildren(...parts));
   }
   return { element, show };
 }

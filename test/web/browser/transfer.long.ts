@@ -49,6 +49,28 @@ describeUi('export and import', (ui) => {
     await page.getByText('290 keys found.').first().waitFor();
   });
 
+  it('includes an exact match, and says that compaction rules are missing', async () => {
+    const exportMatches = async (match: string) => {
+      await ui.open(`#keys?match=${match}`);
+      await button('Export matches…').click();
+      const download = ui.page.waitForEvent('download');
+      await button('Export').click();
+      return readFileSync(await (await download).path(), 'utf8').match(/(?<=^RESTORE ")[^"]+/gm);
+    };
+    for (const key of ['cart[1]', 'cart1', 'cart2', 'all*']) ui.call('SET', key, 'v');
+    expect((await exportMatches('cart[1]'))?.sort()).toEqual(['cart1', 'cart[1]']);
+    expect(await exportMatches('cart[2]')).toEqual(['cart2']);
+    expect(await exportMatches('all*')).toEqual(['all*']);
+
+    for (const key of ['{t}raw', '{t}hourly', '{t}other']) ui.call('TS.CREATE', key);
+    ui.call('TS.CREATERULE', '{t}raw', '{t}hourly', 'AGGREGATION', 'avg', 3_600_000);
+    await exportMatches('{t}*');
+    await text('lacks the compaction rules of 2 time series');
+    await exportMatches('{t}other');
+    await text('Exported 1 key');
+    expect(await ui.page.getByText('compaction').count()).toBe(0);
+  });
+
   it('saves no file after an error or a lost connection', async () => {
     const { page } = ui;
     let downloads = 0;

@@ -5,8 +5,9 @@
  * the copy is deleted instead, again only if unchanged. So a failure can leave both keys, which the
  * error then states, but never neither.
  */
-import { pairs } from '../../../resp/reply-text.js';
+
 import { CommandError, type Reply } from '../../../server/network/link.js';
+import { hasCompactionRule } from '../../../transfer/compaction-rules.js';
 import type { Commands, Connections } from '../../connections.js';
 import type { ReplyOf } from '../../contract/routes.js';
 import { HttpError } from '../../http.js';
@@ -75,10 +76,8 @@ async function checkMovable(node: Commands, key: Buffer): Promise<void> {
   if (((await node.command('MEMORY', 'USAGE', key)) as number) > COPY_MAX_MIB * 1024 * 1024)
     throw refuse(`A key of more than ${COPY_MAX_MIB} MiB`);
   if (String(await node.command('TYPE', key)) !== 'TSDB-TYPE') return;
-  const isLinked = pairs((await node.command('TS.INFO', key)) as Reply[]).some(
-    ([name, value]) => ['rules', 'sourceKey'].includes(String(name)) && String(value ?? '') !== '',
-  );
-  if (isLinked) throw refuse('A time series with a compaction rule');
+  if (hasCompactionRule((await node.command('TS.INFO', key)) as Reply[]))
+    throw refuse('A time series with a compaction rule');
 }
 
 function snapshotOf(node: Commands, key: Buffer): Promise<Snapshot> {

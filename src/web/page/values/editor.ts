@@ -7,25 +7,38 @@ import type { Ref } from '../../contract/values.js';
 import { act, ask, el, input } from '../dom.js';
 import * as format from '../format.js';
 import { note } from '../parts.js';
+import { endDraft } from './drafts.js';
 import { button, checkbox, type Editing, form, labelled, textArea } from './forms.js';
 import { bytesOf, hexOf } from './hex.js';
 
 const ROWS_MAX = 16;
 
-export async function editor(editing: Editing, ref: Ref, onCancel: () => void) {
+/** @param latestRef the reference to the same place, if its page has been loaded again since */
+export async function editor(
+  editing: Editing,
+  ref: Ref,
+  onCancel: () => void,
+  latestRef = (): Ref | undefined => undefined,
+) {
   const { db, failed, key } = editing;
-  const { part, version } = await ask('content', { db, key, ref: JSON.stringify(ref), raw: 1 });
+  const read = (at: Ref) => ask('content', { db, key, ref: JSON.stringify(at), raw: 1 });
+  const { part, version } = await read(ref);
   const score = ref.type === 'zset' ? input({ value: ref.score, required: true }) : undefined;
   const cancel = button('Cancel', onCancel);
   const tooLong = version === undefined && note('A value over 256 KiB cannot be edited here.');
   if (tooLong && !score) return el('div', {}, tooLong, cancel);
   const value = tooLong ? undefined : valueField(ref, part);
   const save = async () => {
-    await act('edit-value', { db, key, ref, version, value: value?.read(), score: score?.value });
+    // The reference of a list's element covers its whole page, which another edit may have changed.
+    const latest = latestRef();
+    const isSame = latest !== undefined && (await read(latest)).version === version;
+    const change = { value: value?.read(), score: score?.value };
+    await act('edit-value', { db, key, ref: isSame ? latest : ref, version, ...change });
     editing.onChanged();
   };
   const fields = [...(value?.elements ?? [tooLong]), score && labelled('Score', score)];
   const element = form(failed, 'Save', save, fields, [cancel]);
+  cancel.addEventListener('click', () => endDraft(element));
   element.classList.add('editor');
   return element;
 }

@@ -1,6 +1,7 @@
 /** Building blocks of the value panel's buttons and forms. */
 import type { KeyFacts } from '../../contract/values.js';
 import { ApiError, bar, el, input, type Viewer } from '../dom.js';
+import { endDraft, trackDraft } from './drafts.js';
 
 interface KeyEvents {
   /** Called after the key was deleted. */
@@ -56,8 +57,12 @@ export function form(
   buttons: (Node | false)[] = [],
 ) {
   const { attempt, element } = errorLine(failed);
-  const all = [...fields, el('button', { type: 'submit' }, title), ...buttons, element];
-  return bar(() => attempt(submit), ...all.map((part) => part ?? false));
+  // By the second click of a double click, the form may have been sent and emptied.
+  const onclick = ({ detail }: MouseEvent) => detail <= 1;
+  const all = [...fields, el('button', { type: 'submit', onclick }, title), ...buttons, element];
+  const send = () => attempt(() => submit().then(() => endDraft(whole)));
+  const whole = trackDraft(bar(send, ...all.map((part) => part ?? false)));
+  return whole;
 }
 
 export function labelled(text: string, field: HTMLElement) {
@@ -81,13 +86,15 @@ export function ttlForm(
 ) {
   const seconds = ttlField({ required: true, placeholder: '' });
   const { attempt, element } = errorLine(failed);
-  return bar(
-    () => attempt(() => save(seconds.value)),
+  const send = (value: string | null) => attempt(() => save(value).then(() => endDraft(whole)));
+  const whole = bar(
+    () => send(seconds.value),
     labelled(label, seconds),
     el('button', { type: 'submit' }, 'Set TTL'),
-    button('Remove TTL', () => attempt(() => save(null))),
+    button('Remove TTL', () => send(null)),
     element,
   );
+  return trackDraft(whole);
 }
 
 export function checkbox(text: string, checked: boolean, onChange: (checked: boolean) => void) {

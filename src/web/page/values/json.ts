@@ -67,9 +67,12 @@ export async function jsonView(panel: Editing) {
 }
 
 async function textOf(editing: Editing, { ref, size }: JsonValue) {
-  if (size <= TEXT_MAX_BYTES) return contentView(editing, ref, true);
+  const place = { 'data-place': `text ${JSON.stringify(ref.path)}` };
+  if (size <= TEXT_MAX_BYTES) return el('div', place, await contentView(editing, ref, true));
   const load = async () =>
-    offer.replaceWith(el('div', { 'data-hold': '' }, await contentView(editing, ref, true)));
+    offer.replaceWith(
+      el('div', { ...place, 'data-hold': '' }, await contentView(editing, ref, true)),
+    );
   const offer = note(`This value takes ${format.bytes(size)}. `, linkButton('Show as text', load));
   return offer;
 }
@@ -121,5 +124,7 @@ function addForm(editing: Editing, { kind, ref }: JsonValue) {
     editing.onChanged();
   };
   const fields = [name && labelled('New member', name), labelled('New JSON value', value)];
-  return form(editing.failed, name ? 'Add' : 'Append', add, fields);
+  const element = form(editing.failed, name ? 'Add' : 'Append', add, fields);
+  element.dataset['place'] = `add ${JSON.stringify(ref.path)}`;
+  return element;
 }

@@ -11,6 +11,8 @@ import {
   ttlForm,
 } from './forms.js';
 
+const ZERO = '(integer) 0';
+
 /** @param extras follow the buttons */
 export function keyActions(editing: Editing, name: Shown, refresh: () => void, extras: Node[]) {
   const { db, failed, key, mayWrite } = editing;
@@ -20,9 +22,13 @@ export function keyActions(editing: Editing, name: Shown, refresh: () => void, e
   const send = async (command: string, ...words: string[]) => {
     const reply = await act('command', { db, words: [command, { key }, ...words] });
     if (reply.isError) throw new Error(reply.text);
+    return reply.text;
   };
   const expire = async (seconds: string | null) => {
-    await (seconds === null ? send('PERSIST') : send('EXPIRE', seconds));
+    const reply = await (seconds === null ? send('PERSIST') : send('EXPIRE', seconds));
+    // PERSIST also replies 0 for a key without a TTL.
+    if (reply === ZERO && (seconds !== null || (await send('EXISTS')) === ZERO))
+      throw new Error('This key has expired or was deleted. Nothing was changed.');
     below.replaceChildren();
     editing.onChanged();
   };

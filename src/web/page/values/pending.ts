@@ -54,7 +54,7 @@ function actions(editing: Editing, group: string, { id, idleMs }: PendingMessage
   const consumer = input({ required: true });
   return el(
     'div',
-    { class: 'row-actions' },
+    { class: 'row-actions', 'data-place': id },
     action('Ack', 'Acknowledge', note('The group will not deliver this message again.'), () =>
       act('ack-pending', message),
     ),

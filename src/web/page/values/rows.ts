@@ -15,6 +15,9 @@ import { decodePickle, isPickle } from './pickle.js';
 /** A pickle with a longer text is decoded only when it is opened. */
 const CELL_MAX_CHARACTERS = 10_000;
 
+/** By a row's buttons: its reference, if that includes a digest of the other rows. */
+const refs = new WeakMap<Element, Ref>();
+
 /** The start of a value, with a button that opens it if there is more to see. */
 export function previewCell(editing: Editing, ref: Ref, preview: Preview) {
   const { compression, isCut, size, start } = preview;
@@ -75,8 +78,16 @@ export function rowActions(
     await act('expire-field', { db, key, ref, ttlSeconds });
     editing.onChanged();
   };
+  const place = placeOf(ref);
   const edit = linkButton('Edit', () =>
-    expand(editing, edit, async (close) => [await editor(editing, ref, close)]),
+    expand(editing, edit, async (close) => {
+      const latestRef = () => {
+        const actions = form.closest('tr')?.previousElementSibling?.querySelector('.row-actions');
+        return actions && !edit.isConnected ? refs.get(actions) : undefined;
+      };
+      const form: HTMLElement = await editor(editing, ref, close, latestRef);
+      return [form];
+    }),
   );
   const ttl = linkButton('TTL', () =>
     expand(editing, ttl, async (close) => {
@@ -99,7 +110,14 @@ export function rowActions(
   remove.classList.add('error');
   const canExpire = ref.type === 'hash' || ref.type === 'set';
   const buttons = [ref.type !== 'stream' && edit, canExpire && ttl, remove];
-  return el('div', { class: 'row-actions' }, ...buttons);
+  const element = el('div', { class: 'row-actions', 'data-place': place }, ...buttons);
+  if (ref.type === 'list' || ref.type === 'json') refs.set(element, ref);
+  return element;
+}
+
+/** Identifies a row across loads of its table (drafts.ts). */
+function placeOf(ref: Ref): string {
+  return JSON.stringify({ ...ref, page: undefined, context: undefined, score: undefined });
 }
 
 export function linkButton(text: string, onclick: () => unknown) {
@@ -117,6 +135,8 @@ export async function expand(
   if (row.nextElementSibling?.classList.contains('expanded')) row.nextElementSibling.remove();
   const { element, show } = region(failed);
   const below = el('tr', { class: 'expanded' }, el('td', { colSpan: row.cells.length }, element));
+  const place = opener.closest('.row-actions')?.getAttribute('data-place');
+  if (place) below.dataset['place'] = place;
   row.after(below);
   await show(() =>
     load(() => {
