@@ -46,7 +46,6 @@ import { daemonize, filesOfParent, isDaemonChild, notifyParent } from './daemon.
 import { checkDebugger, keepDebuggerClosed } from './debugger.js';
 import { tuneFullCollections } from './full-collections.js';
 import { HEAP_GROWTH_PERIOD_MS, limitHeapGrowth } from './heap-growth.js';
-import { enlargeHeap } from './heap-size.js';
 import { isLaunched, joinLauncher } from './launched.js';
 import { OomScore } from './oom-score.js';
 import { unusedPasswordWarning } from './password-variables.js';
@@ -79,9 +78,6 @@ export async function serve(request: RunRequest): Promise<void> {
     await daemonize(workingDirectory, input.filesRead);
     return;
   }
-  const heapAdvice = request.isSentinel
-    ? undefined
-    : enlargeHeap(values, workingDirectory, input.filesRead.keys());
   const log = openServerLog(config, request);
   const refusal = request.isSentinel ? sentinelFileRefusal(request.configFile) : undefined;
   if (refusal !== undefined) fail(log, refusal);
@@ -90,7 +86,7 @@ export async function serve(request: RunRequest): Promise<void> {
       fail(log, `--tls can't create its certificate: ${fileErrorText(error) ?? error.message}`),
     );
   fitMaxClients(config, log);
-  await new ServerProcess(request, settings, log, heapAdvice).start();
+  await new ServerProcess(request, settings, log).start();
 }
 
 /** What the program adds to the boot of a server. */
@@ -110,7 +106,6 @@ class ServerProcess implements BootHooks {
     private readonly request: RunRequest,
     private readonly settings: Settings,
     private readonly log: OpenLog,
-    private readonly heapAdvice: string | undefined,
   ) {
     this.pidFile = new PidFile(pidFilePath(settings.config), log);
     this.oomScore = new OomScore(settings.config, log);
@@ -155,7 +150,7 @@ class ServerProcess implements BootHooks {
   }
 
   onCreated(server: Server, web: HttpPort): void {
-    const { heapAdvice, log, request } = this;
+    const { log, request } = this;
     const { config, warnings } = this.settings;
     this.server = server;
     this.web = web;
@@ -168,7 +163,6 @@ class ServerProcess implements BootHooks {
     logStart(server, request);
     if (this.knowsPorts) logMode(server);
     for (const warning of warnings) log.warning(warning);
-    if (heapAdvice !== undefined) log.notice(heapAdvice);
     this.failures = new Failures(server, log);
     handleSignals(server, log);
     if (request.exitsWithParent) exitWithParent(server);

@@ -2,11 +2,13 @@
  * Invoked under the name of a Redis program, respd acts as that program. Helm charts and scripts
  * rely on this.
  */
+
 import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
+import { heapFlags } from '../../src/cli/heap-size.js';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
 import { freePort } from '../support/ports.js';
@@ -64,13 +66,22 @@ test.skipIf(process.platform !== 'linux' || lacks(programInPath('pidof'))).each(
   linked(folder, path);
   const port = await freePort();
   writeFileSync(join(folder, 'a'), `port ${port}\nsave ""`);
-  const { awaitOutput, child, stop } = launch(folder, ['a'], process.env, path);
-  await awaitOutput(/Ready to accept/);
-  expect(readFileSync(`/proc/${child.pid}/comm`, 'utf8')).toBe(`${name}\n`);
-  expect(readFileSync(`/proc/${child.pid}/cmdline`, 'utf8')).toContain(`${name} *:${port}\0`);
-  const pids = execFileSync('pidof', [name], { encoding: 'utf8' }).trim().split(' ');
-  expect(pids).toContain(String(child.pid));
-  await stop();
+  // The restart for a larger heap makes the path absolute, so that it fits into the title.
+  for (const NODE_OPTIONS of ['--max-old-space-size=1000', '']) {
+    const title = NODE_OPTIONS === '' && heapFlags('').length > 0 ? path : name;
+    const { awaitOutput, child, stop } = launch(
+      folder,
+      ['a'],
+      { ...process.env, NODE_OPTIONS },
+      path,
+    );
+    await awaitOutput(/Ready to accept/);
+    expect(readFileSync(`/proc/${child.pid}/comm`, 'utf8')).toBe(`${name}\n`);
+    expect(readFileSync(`/proc/${child.pid}/cmdline`, 'utf8')).toContain(`${title} *:${port}\0`);
+    const pids = execFileSync('pidof', [name], { encoding: 'utf8' }).trim().split(' ');
+    expect(pids).toContain(String(child.pid));
+    await stop();
+  }
 });
 
 test.runIf(process.platform === 'linux')('redis-cli keeps the bytes of an option', async () => {

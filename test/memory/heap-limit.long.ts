@@ -261,8 +261,11 @@ describe("the heap's size", () => {
   const startWith = (NODE_OPTIONS: string, ...args: string[]) =>
     opened.process(ServerProcess.withEnvironment({ NODE_OPTIONS }, opened.folder(), ...args));
 
-  test.runIf(sized)('is raised to fit maxmemory', async () => {
-    const [client, server] = await startWith('', ...LARGE_MAXMEMORY);
+  test.runIf(sized).each([
+    ['a master', []],
+    ['a replica', ['--replicaof', '127.0.0.1', '1']],
+  ])('is raised for %s', async (_role, args) => {
+    const [client, server] = await startWith('', ...args);
     expect(await info(client, 'js_heap_limit')).toBe(sizedBytes);
     expect(await info(client, 'process_id')).toBe(server.pid);
     expect(await server.kill('SIGTERM')).toEqual({ code: 0, signal: null });
@@ -278,6 +281,22 @@ describe("the heap's size", () => {
     client.write('SHUTDOWN', 'NOSAVE');
     await client.closed();
     expect(limit).toBe(sizedBytes);
+  });
+
+  test.runIf(sized && process.platform === 'linux').each([
+    ['is raised with a configuration from standard input', '- <<< "maxclients 77"', true],
+    ['is raised with one from a process substitution', '<(echo maxclients 77)', true],
+    [
+      'stays with one from a descriptor that an execve would close',
+      '/dev/fd/3 3< <(echo maxclients 77)',
+      false,
+    ],
+  ])('%s', async (_what, input, isRaised) => {
+    const script = `NODE_OPTIONS= exec "$0" ${distFile('main.js')} ${input} "$@"`;
+    const server = ServerProcess.other(['bash', '-c', script, process.execPath], opened.folder());
+    const [client] = await opened.process(server);
+    expect(await info(client, 'maxclients')).toBe(77);
+    expect((await info(client, 'js_heap_limit')) === sizedBytes).toBe(isRaised);
   });
 
   test('follows an explicit --max-old-space-size', async () => {
