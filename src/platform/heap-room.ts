@@ -10,12 +10,15 @@ export const UNCHECKED_BYTES = 1024 * 1024;
 
 let reservedBytes = 0;
 
-/** When the heap can take this many bytes. `later` means that reservations are in the way. */
-export function whenFits(bytes: number): 'now' | 'later' | 'never' {
+/**
+ * When the heap can take this many bytes. `later` means that reservations are in the way.
+ * @param mayCollect whether a full garbage collection is worth trying
+ */
+export function whenFits(bytes: number, mayCollect = true): 'now' | 'later' | 'never' {
   if (bytes <= UNCHECKED_BYTES) return 'now';
   const spareBytes = HeapMark.Exhausted * processHeap.limitBytes - bytes;
   const fits = () => processHeap.usedBytes + reservedBytes <= spareBytes;
-  if (reservedBytes < spareBytes && !fits()) processHeap.measure();
+  if (mayCollect && reservedBytes < spareBytes && !fits()) processHeap.measure();
   if (fits()) return 'now';
   return reservedBytes > 0 && spareBytes > 0 ? 'later' : 'never';
 }
@@ -25,11 +28,16 @@ export class HeapRoom {
   private bytes = 0;
   /** Small additions are checked together. */
   private uncheckedBytes = 0;
+  /** After a refusal, a long pipeline would cause a collection for each further reply. */
+  private mayCollect = true;
 
   /** @returns false if the heap has no room; nothing is added then */
   add(bytes: number): boolean {
     const wanted = this.uncheckedBytes + bytes;
-    if (whenFits(wanted) !== 'now') return false;
+    if (whenFits(wanted, this.mayCollect) !== 'now') {
+      this.mayCollect = false;
+      return false;
+    }
     this.uncheckedBytes = wanted <= UNCHECKED_BYTES ? wanted : 0;
     this.bytes += wanted - this.uncheckedBytes;
     reservedBytes += wanted - this.uncheckedBytes;
@@ -39,6 +47,7 @@ export class HeapRoom {
   release(): void {
     reservedBytes -= this.bytes;
     this.bytes = 0;
+    this.mayCollect = true;
     this.uncheckedBytes = 0;
   }
 }
