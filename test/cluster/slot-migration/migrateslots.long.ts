@@ -156,10 +156,13 @@ test('a cancelled or rejected migration leaves the slot at the source', async ()
   }
 });
 
+/** With this version, KEYS and DBSIZE also show the keys of other nodes' slots. */
+const SHOWS_ALL = { 'redis-version': '7.2.6' };
+
 test('a partial import is discarded after a crash and after a failover', async () => {
   const dirs: string[] = [];
   const [a, b] = await nodes.masters(2, () => ({ dir: dirs[dirs.push(opened.folder()) - 1] }));
-  const replica = await nodes.replicaOf(b);
+  const replica = await nodes.replicaOf(b, SHOWS_ALL);
   const source = await opened.client(b.server);
   await run(
     source,
@@ -175,12 +178,12 @@ test('a partial import is discarded after a crash and after a failover', async (
   await replica.ask('CLUSTER FAILOVER TAKEOVER');
   await nodes.until(replica, 'KEYS *', /^foo$/);
   for (const node of [a, b, replica]) await nodes.stop(node);
-  expect(await (await nodes.start({ dir })).ask('KEYS *')).toBe('["foo"]');
+  expect(await (await nodes.start({ dir, ...SHOWS_ALL })).ask('KEYS *')).toBe('["foo"]');
 });
 
 test('A replica promoted before it learns of a slot migration drops the migrated keys', async () => {
   const cluster = opened.keep(
-    await createCluster({ clock: 'manual', data: { b: 'moves', f: 'stays' } }),
+    await createCluster({ clock: 'manual', data: { b: 'moves', f: 'stays' }, ...SHOWS_ALL }),
   );
   const [source, target, , replica] = cluster.nodes;
   await cluster.cut([source], [replica]);
