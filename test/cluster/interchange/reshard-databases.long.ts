@@ -1,18 +1,15 @@
 /** Redis's redis-cli knows only database 0, so its resharding leaves the other keys on the source. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import { createCluster } from '../../../src/index.js';
 import { Opened } from '../../support/opened.js';
-import { describeWithRedis, findRedisTool } from '../../support/real-redis.js';
-import { ownCli } from '../../support/redis-cli.js';
+import { describeWithRedisCli, ownCli, realCli } from '../../support/redis-cli.js';
 import { run } from '../../support/resp-client.js';
 
 const opened = new Opened();
 /** It is in slot 0. */
 const KEY = '{06S}k';
 
-describeWithRedis('redis-cli --cluster reshard', () => {
+describeWithRedisCli('redis-cli --cluster reshard', () => {
   test('loses no key of another database', async () => {
     const cluster = opened.keep(await createCluster({ replicas: 0, 'cluster-databases': 4 }));
     const [source, target] = cluster.nodes.map(({ server }) => server);
@@ -22,7 +19,7 @@ describeWithRedis('redis-cli --cluster reshard', () => {
     const words = `reshard ${address} --cluster-from ${from} --cluster-to ${to} --cluster-slots 1`;
     const args = ['--cluster', ...words.split(' '), '--cluster-yes'];
     // Its status depends on whether the target's claim reaches the source before its own SETSLOT.
-    await once(spawn(findRedisTool('redis-cli')!, args, { stdio: 'ignore' }), 'exit');
+    await realCli(args);
     await expect.poll(() => source.call('CLUSTER', 'NODES')).toContain(`[0-<-${to}]`);
 
     const { out, status } = await ownCli(['--cluster', 'fix', address]);

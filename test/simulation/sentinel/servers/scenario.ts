@@ -9,7 +9,7 @@
  *     W1    No write is applied twice.
  *
  * In `sentinel-forced`, the admin orders plain failovers. These have no election, so WAIT holds only
- * until one promotes a replica without a handover.
+ * until one promotes a replica without a handover, or two share an epoch.
  */
 import { Caller } from '../../cluster/servers/caller.js';
 import { Writer } from '../../cluster/servers/writer.js';
@@ -235,11 +235,23 @@ class DeploymentRun {
     const endUs = world.nowUs + HEALED_US;
     for (let wellUs = 0; wellUs < QUIET_US && world.failure === undefined;) {
       await world.run(world.nowUs + LOOK_US);
+      if (this.command === PLAIN_FAILOVER) this.resolveSharedEpoch();
       const amiss = this.amiss();
       wellUs = amiss === undefined ? wellUs + LOOK_US : 0;
       if (amiss !== undefined && world.nowUs > endUs) world.fail(new Violation(`S8: ${amiss}`));
     }
     this.checkWrites(this.sentinels[0].masterAmong(this.data));
+  }
+
+  /** As in Redis, two plain failovers can take the same epoch. Only a third one decides between them. */
+  private resolveSharedEpoch(): void {
+    const { data, sentinels } = this;
+    const epochs = new Set(sentinels.map(({ group }) => group.configEpoch));
+    const masters = new Set(sentinels.map((sentinel) => sentinel.masterAmong(data)));
+    if (epochs.size > 1 || masters.size === 1 || sentinels.some(({ group }) => group.failover))
+      return;
+    this.isOverridden = true;
+    this.newCaller().call(sentinels[0].host.address, this.command.split(' '), () => {});
   }
 
   private amiss(): string | undefined {
