@@ -31,6 +31,11 @@ export const SIDE_COPIES = {
     suffix: '.unloaded',
     holds: 'an AOF that a start did not load',
   },
+  foreign_aof: {
+    of: 'appenddirname',
+    suffix: '.foreign',
+    holds: "an AOF that another process had put in the place of this server's",
+  },
   before_rewrite: {
     of: 'appenddirname',
     suffix: '.before-rewrite',

@@ -396,7 +396,8 @@ export class Persistence implements PersistenceApi {
       refusesUnloggedWrites: this.parts.refusesUnloggedWrites,
       ownFile: this.ownFile,
       dirty: () => this.parts.call.dirty,
-      onRewriting: (store, manifest) => this.loading.beforeRewrite(store, manifest),
+      side: this.copies.side,
+      isDoubted: (manifest) => this.loading.isDoubted(manifest),
       saveBase: (path, format, like) => base.save(path, format, like),
       needsRdb: () =>
         !this.moduleKeep.isEmpty ||

@@ -63,7 +63,11 @@ export class SideCopies {
   }
 
   /** Keeps the files of an AOF in a directory that is an AOF of its own. */
-  keepAof(kind: 'unloaded_aof' | 'before_rewrite', store: ManifestStore, manifest: Manifest): void {
+  keepAof(
+    kind: 'unloaded_aof' | 'foreign_aof' | 'before_rewrite',
+    store: ManifestStore,
+    manifest: Manifest,
+  ): void {
     const { disk } = this.parts;
     // The manifest comes last, so that an unfinished copy cannot be loaded.
     const names = [...manifest.parts.map(({ name }) => name), manifestName(store.filename)];
@@ -80,6 +84,8 @@ export class SideCopies {
 
   private keep(kind: SideCopy, make: (path: string) => void): void {
     const { config, disk } = this.parts;
+    // Links and copies need the real disk.
+    if (disk.fileId === undefined) return;
     try {
       make(this.pathOf(kind));
       disk.syncFolder(config.values.dir);

@@ -129,6 +129,20 @@ describe('an RDB file that another process has put there', () => {
   });
 });
 
+test('an AOF that was restored under the running server is kept by its next rewrite', async () => {
+  const backup = opened.folder();
+  await live({ ...AOF, dir: backup }, 'SET restored 1');
+  const server = await start(AOF, ['SET a 1']);
+  fs.renameSync(at('appendonlydir'), at('moved'));
+  fs.renameSync(join(backup, 'appendonlydir'), at('appendonlydir'));
+  for (let i = 0; i < 2; i++) {
+    await server.run('BGREWRITEAOF');
+    await expect.poll(() => server.field('aof_rewrite_in_progress')).toBe(0);
+  }
+  await server.crash();
+  expect([await live(AOF), await keysIn('appendonlydir.foreign')]).toEqual(['a', 'restored']);
+});
+
 test.each([{}, AOF])('ordinary use with %j keeps nothing', async (options) => {
   for (let i = 0; i < 2; i++) {
     const server = await start(
@@ -136,6 +150,7 @@ test.each([{}, AOF])('ordinary use with %j keeps nothing', async (options) => {
       [
         'SET a 1',
         'BGSAVE',
+        'BGREWRITEAOF',
         'FLUSHALL',
         'SET b 1',
         'DEBUG RELOAD',

@@ -23,7 +23,6 @@ import { AofError } from '../../../persistence/aof/aof-error.js';
 import { type Digests, FileDigest } from '../../../persistence/aof/file-digest.js';
 import type { PartSizes } from '../../../persistence/aof/load-outcome.js';
 import { type BaseFormat, type Manifest, tempIncrName } from '../../../persistence/aof/manifest.js';
-import type { ManifestStore } from '../../../persistence/aof/manifest-store.js';
 import {
   type AofLatencyEvent,
   AofWriter,
@@ -77,8 +76,6 @@ export interface AppendOnlyParts {
   onGap(): void;
   /** The state has become 'on'. */
   onBegun(): void;
-  /** A rewrite is about to begin. It will replace these files. */
-  onRewriting(store: ManifestStore, manifest: Manifest): void;
   /** The writer's health has changed. */
   onHealth(): void;
   /** The AOF now consists of these files, or of none. */
@@ -463,10 +460,7 @@ export class AppendOnlyFile implements PropagationSink {
    */
   beginIncr(then: (hasBegun: boolean) => void): void {
     this.flushAll();
-    const { folder } = this;
-    const isKnown = this.state !== 'off' || folder.reread();
-    if (isKnown) this.parts.onRewriting(folder.store, folder.manifest);
-    if (this.state === 'off') then(isKnown);
+    if (this.state === 'off') then(this.folder.reread());
     else if (this.state === 'waiting') then(this.beginTempIncr());
     else if (this.writer.health.isOk) this.beginNamedIncr(then);
     else {

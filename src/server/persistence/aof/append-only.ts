@@ -1,10 +1,13 @@
 /** Combines the AOF itself (aof.ts), its rewrites (rewriter.ts) and its supervisor, behind `AppendOnlyApi`. */
 import { randomBytes } from 'node:crypto';
+import type { Manifest } from '../../../persistence/aof/manifest.js';
 import type { LockFileParts } from '../../../persistence/lock-file.js';
+import { orNone } from '../../../platform/or-none.js';
 import type { AppendOnlyApi, RewriteRequest } from '../../api/append-only.js';
 import type { ClientApi } from '../../api/client.js';
 import { DataLocks } from '../data-locks.js';
 import type { OwnRdbFile } from '../rdb/own-file.js';
+import type { SideCopies } from '../side-copies.js';
 import { AbandonedFile } from './abandoned-file.js';
 import { AppendOnlyFile, type AppendOnlyParts } from './aof.js';
 import { AofRewriter, type BaseWriter } from './rewriter.js';
@@ -19,6 +22,9 @@ export interface AppendOnlyServiceParts
     Pick<LockFileParts, 'address'> {
   readonly base: BaseWriter;
   readonly ownFile: OwnRdbFile;
+  readonly side: Pick<SideCopies, 'keepAof'>;
+  /** Whether this is a loaded AOF whose JSON commands are in doubt. */
+  isDoubted(manifest: Manifest): boolean;
   /** The total number of changes since the start. */
   dirty(): number;
   /** Schedules the end-of-turn processing. */
@@ -72,6 +78,7 @@ export class AppendOnly implements AppendOnlyApi {
       locks: this.locks,
       isInUnit: () => propagation.isInUnit,
       needsRescue: () => this.supervisor.needsRescue,
+      onReplacing: () => this.keepFiles(),
       rescueName: () => this.supervisor.rescueName(),
     });
     this.supervisor = new AofSupervisor({ ...parts, aof: this.file, rewriter: this.rewriter });
@@ -87,6 +94,20 @@ export class AppendOnly implements AppendOnlyApi {
   /** Whether the AOF in `dir` has all writes. */
   get isCurrent(): boolean {
     return this.file.state === 'on' && ['ok', 'moved'].includes(this.supervisor.state);
+  }
+
+  /**
+   * Before a rewrite, keeps an AOF that someone has put in the place of the server's. It also keeps one whose
+   * JSON commands are in doubt, because the rewrite makes their loaded meaning final.
+   */
+  private keepFiles(): void {
+    const { isDoubted, side } = this.parts;
+    const store = this.file.folder.storeIn(undefined);
+    // Without a readable manifest, there is no AOF to keep.
+    const [manifest] = orNone(() => [store.load()]);
+    if (manifest === undefined || manifest.isEmpty) return;
+    if (this.supervisor.isReplaced()) side.keepAof('foreign_aof', store, manifest);
+    else if (isDoubted(manifest)) side.keepAof('before_rewrite', store, manifest);
   }
 
   private get needsLock(): boolean {

@@ -75,6 +75,8 @@ export interface AofRewriterParts {
   /** As in AofSupervisor. */
   needsRescue(): boolean;
   rescueName(): string | undefined;
+  /** The files in `appenddirname` are about to be replaced. */
+  onReplacing(): void;
   /** As in AppendOnlyParts. */
   saveBase(path: string, format: BaseFormat, like?: string): boolean;
 }
@@ -354,9 +356,13 @@ export class AofRewriter {
       if (!locks.areHeld) return false;
       // The lock stays with `appenddirname`, which a rescue must not create.
       const refusal = rescueName === undefined ? locks.lockAof() : undefined;
-      if (refusal === undefined) aof.folder.rescueName = rescueName;
-      else log.warning(refusal);
-      return refusal === undefined;
+      if (refusal !== undefined) {
+        log.warning(refusal);
+        return false;
+      }
+      if (rescueName === undefined) this.parts.onReplacing();
+      aof.folder.rescueName = rescueName;
+      return true;
     } catch (error) {
       if (!(error instanceof AofError)) throw error;
       log.warning(error.message);

@@ -77,7 +77,7 @@ const NAME_TAKEN: ReadonlySet<string> = new Set(['ENOTDIR', 'EISDIR']);
 export class DataLoader implements LoadingApi {
   jsonWriters: JsonWritersApi | undefined = undefined;
   warning: string | undefined = undefined;
-  /** The first file of the AOF that `warning` is about, until that AOF has been kept. */
+  /** The first file of the AOF that `warning` is about. */
   private doubted: string | undefined = undefined;
 
   constructor(private readonly parts: DataLoaderParts) {}
@@ -189,11 +189,9 @@ export class DataLoader implements LoadingApi {
     return leftOutText(appendonly, { rdbFile: dbfilename, aof, rdbMs, aofMs });
   }
 
-  /** A rewrite makes the loaded meaning of JSON commands final, so an AOF in doubt is kept first. */
-  beforeRewrite(store: ManifestStore, manifest: Manifest): void {
-    if (this.doubted === undefined || this.doubted !== manifest.parts[0]?.name) return;
-    this.doubted = undefined;
-    this.parts.side.keepAof('before_rewrite', store, manifest);
+  /** Whether this is the AOF that `warning` is about. A rewrite gives it another first file. */
+  isDoubted(manifest: Manifest): boolean {
+    return this.doubted !== undefined && this.doubted === manifest.parts[0]?.name;
   }
 
   reloadRdb(replaces: boolean, mayWait: boolean): boolean | Promise<boolean> {
