@@ -3,8 +3,9 @@
  * subfolders of it, as NAME/aof and NAME/dump.rdb. An operation on a missing file does nothing.
  */
 import * as fs from 'node:fs';
-import { basename, dirname, join, relative } from 'node:path';
+import { basename, dirname, join, relative, sep } from 'node:path';
 import { orNone } from '../../src/platform/or-none.js';
+import { SIDE_COPIES } from '../../src/text/side-copies.js';
 
 export const AOF_FILES = ['manifest', 'base', 'incr'] as const;
 export const SIDE_FILES = ['manifest.sums', 'base.sums', 'incr.sums', 'lock'] as const;
@@ -128,6 +129,9 @@ export class DataFolder {
   private belongsToServer(file: string): boolean {
     const [folder, name, part] = [dirname(file), basename(file), partOf(file)];
     if (file === this.pathOf('RDB file') || name.startsWith('temp-')) return true;
+    // The next side copy replaces this one, and a hard link changes with its original.
+    const [topName] = relative(this.dir, file).split(sep);
+    if (Object.values(SIDE_COPIES).some(({ suffix }) => topName.endsWith(suffix))) return true;
     if (part === undefined) return false;
     const parent = basename(folder);
     if (parent.startsWith('rescue-')) return !this.namesAtStart.includes(parent);

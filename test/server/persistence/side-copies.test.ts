@@ -94,6 +94,15 @@ describe('a start that leaves a newer file out', () => {
     expect([await live(), await live(AOF)]).toEqual(['', 'a']);
   });
 
+  test('keeps nothing if it fails', async () => {
+    await live(AOF, 'SET a 1', 'SAVE');
+    fs.appendFileSync(at('appendonlydir', 'appendonly.aof.1.incr.aof'), 'rubbish\r\n');
+    await later();
+    fs.utimesSync(at('dump.rdb'), new Date(), new Date());
+    await expect(start(AOF)).rejects.toThrow('Bad file format');
+    expect(copies()).toEqual([]);
+  });
+
   test('starts even if it cannot keep it', async () => {
     await live(AOF, 'SET a 1');
     fs.mkdirSync(at('appendonlydir.unloaded', 'obstacle'), { recursive: true });

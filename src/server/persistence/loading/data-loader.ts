@@ -123,17 +123,15 @@ export class DataLoader implements LoadingApi {
   private async loadConfigured(onDisk: AofOnDisk, appendonly: boolean): Promise<Outcome> {
     const { keepFiles, rdb, side } = this.parts;
     const leftOut = this.leftOut(onDisk, appendonly);
-    if (leftOut !== undefined) {
-      const failure = rdb.config.values['keep-previous-files'] ? keepFiles() : undefined;
-      if (failure !== undefined) return { kind: 'failed', reason: failure };
-      if (appendonly) side.keepRdb(this.rdbPath);
-      // Nothing overwrites the single file of Redis before 7.0.
-      else if (!onDisk.manifest.isEmpty)
-        side.keepAof('unloaded_aof', onDisk.store, onDisk.manifest);
-    }
+    const keepsFiles = leftOut !== undefined && rdb.config.values['keep-previous-files'];
+    const failure = keepsFiles ? keepFiles() : undefined;
+    if (failure !== undefined) return { kind: 'failed', reason: failure };
     const outcome = await this.loadFirst(onDisk, appendonly);
-    if (leftOut !== undefined && outcome !== undefined && outcome.kind !== 'failed')
-      rdb.log.warning(leftOut);
+    if (leftOut === undefined || outcome === undefined || outcome.kind === 'failed') return outcome;
+    rdb.log.warning(leftOut);
+    if (appendonly) side.keepRdb(this.rdbPath);
+    // Nothing overwrites the single file of Redis before 7.0.
+    else if (!onDisk.manifest.isEmpty) side.keepAof('unloaded_aof', onDisk.store, onDisk.manifest);
     return outcome;
   }
 
