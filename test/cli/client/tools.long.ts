@@ -1,6 +1,6 @@
 /** The client's tools, such as --scan and --pipe, have the output and exit status of redis-cli's. */
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer as listen } from 'node:net';
 import { join } from 'node:path';
 import { Readable, Writable } from 'node:stream';
@@ -110,6 +110,21 @@ test.each([
   await once(opened.keep(master).listen(0, '127.0.0.1'), 'listening');
   const { port } = master.address() as AddressInfo;
   expect(await ownCli(cliArgs(`-p ${port} --rdb -`))).toMatchObject({ status, out });
+});
+
+test('a failed --rdb leaves the earlier file of that name', async () => {
+  const master = listen((socket) =>
+    socket.on('data', (request) =>
+      request.includes('SYNC') ? socket.end('$6\r\nREDIS') : socket.write('+OK\r\n'),
+    ),
+  );
+  await once(opened.keep(master).listen(0, '127.0.0.1'), 'listening');
+  const { port } = master.address() as AddressInfo;
+  const dir = opened.folder();
+  const file = join(dir, 'backup.rdb');
+  writeFileSync(file, 'earlier');
+  expect(await ownCli(cliArgs(`-p ${port} --rdb ${file}`))).toMatchObject({ status: 1 });
+  expect([readdirSync(dir), readFileSync(file, 'utf8')]).toEqual([['backup.rdb'], 'earlier']);
 });
 
 test('--pipe fails when the replies stop', async () => {

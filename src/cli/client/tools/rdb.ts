@@ -6,16 +6,14 @@
  *     $EOF:MARKER CRLF file MARKER        diskless; the marker has 40 bytes
  */
 
-import { open } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { performance } from 'node:perf_hooks';
 import { PassThrough } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { setMode } from '../../../persistence/file-system.js';
-import { FILE_MODE, withoutOthers } from '../../../persistence/new-file.js';
 import { ProgressBar } from '../../../text/progress-bar.js';
 import { systemErrorText } from '../../../text/system-error.js';
 import { UsageError } from '../../usage-error.js';
+import { saveOutput } from '../save-output.js';
 import type { ToolContext } from './tool.js';
 
 const MAX_HEADER_BYTES = 4096;
@@ -118,18 +116,12 @@ async function* untilMarker(input: PassThrough, marker: string): AsyncGenerator<
 }
 
 async function save(path: string, chunks: AsyncIterable<Buffer>): Promise<void> {
-  const file = await open(path, 'w', FILE_MODE).catch((error) => {
-    throw new UsageError(`Error opening '${path}': ${systemErrorText(error)}`);
-  });
   try {
-    const stats = await file.stat();
-    if (stats.isFile()) setMode(file.fd, withoutOthers(stats.mode));
-    for await (const chunk of chunks) await file.writeFile(chunk);
-    if (stats.isFile()) await file.sync();
+    await saveOutput(path, chunks);
   } catch (error) {
     if (error instanceof UsageError) throw error;
-    throw new UsageError(`Error writing data to file: ${systemErrorText(error)}`);
-  } finally {
-    await file.close();
+    const isOfOpen = (error as NodeJS.ErrnoException).syscall === 'open';
+    const what = isOfOpen ? `Error opening '${path}'` : 'Error writing data to file';
+    throw new UsageError(`${what}: ${systemErrorText(error)}`);
   }
 }

@@ -1,15 +1,11 @@
 /** `--export`. */
-import { randomUUID } from 'node:crypto';
-import { createWriteStream, statSync } from 'node:fs';
-import { realpath, rename, rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { openNewFile } from '../../../persistence/new-file.js';
 import { optional } from '../../../server/network/link.js';
 import { quoteBytes } from '../../../text/quote.js';
 import { rulesWarning } from '../../../transfer/compaction-rules.js';
 import { exportKeys } from '../../../transfer/export-keys.js';
 import type { Source } from '../../../transfer/sources.js';
+import { saveOutput } from '../save-output.js';
 import { patternOf } from '../tools/scan.js';
 import { keys, type Transfer } from './transfer.js';
 
@@ -40,7 +36,7 @@ export async function runExport(transfer: Transfer): Promise<number> {
     },
   });
   if (options.transferFile === '-') await pipeline(chunks, stdio.stdout, { end: false, signal });
-  else await save(options.transferFile, chunks, signal);
+  else await saveOutput(options.transferFile, chunks, signal);
   say(`Exported ${keys(last.exported)} from database ${options.db}.`);
   if (last.vanished > 0) say(`Deleted or expired during the export: ${keys(last.vanished)}.`);
   if (last.withRules > 0) say(`Warning: ${rulesWarning(last.withRules)}`);
@@ -52,23 +48,4 @@ export async function runExport(transfer: Transfer): Promise<number> {
 async function usedDatabases(sources: readonly Source[]): Promise<number[]> {
   const infos = await Promise.all(sources.map((one) => optional(one.command('INFO', 'keyspace'))));
   return [...new Set(infos.join('\n').match(/(?<=^db)\d+(?=:)/gm))].map(Number);
-}
-
-/** A regular file appears, or is replaced, only when it is complete. */
-async function save(
-  path: string,
-  chunks: AsyncIterable<Buffer>,
-  signal: AbortSignal,
-): Promise<void> {
-  const stats = statSync(path, { throwIfNoEntry: false });
-  if (stats && !stats.isFile()) return pipeline(chunks, createWriteStream(path), { signal });
-  const target = stats ? await realpath(path) : path;
-  const temporary = join(dirname(target), `temp-export-${randomUUID()}`);
-  const fd = openNewFile(temporary, 'wx', { like: target });
-  try {
-    await pipeline(chunks, createWriteStream(temporary, { fd, flush: true }), { signal });
-    await rename(temporary, target);
-  } finally {
-    await rm(temporary, { force: true });
-  }
 }
