@@ -121,7 +121,7 @@ export class ConfigAdvice {
     const place = aclfile === '' ? "the line 'user default'" : `'${aclfile}'`;
     return this.parts.defaultUserIsOpen()
       ? `requirepass has no effect, because ${place} restricts the default user and gives it 'nopass'. To require a login, replace that with '>password'.`
-      : `requirepass has no effect, because ${place} decides how the default user logs in.`;
+      : `requirepass has no effect, because ${place} decides how the default user logs in. To use requirepass, delete that user's line.`;
   }
 
   /** The line of Redis 8.8, which log monitors may look for. */

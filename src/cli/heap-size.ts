@@ -7,10 +7,11 @@
  * pid, parent and standard streams. It does so before the server's code is loaded, which costs
  * only the start of a bare Node.js. A limit that the user has set is never changed.
  */
-import { inheritedStdio } from '../platform/inherited-stdio.js';
+import { needsInheritedFiles } from '../platform/inherited-stdio.js';
 import { isDebuggerRequested } from '../platform/runtime.js';
 import { nodeFlags, v8Heap } from '../platform/v8-heap.js';
 import { machineMemory } from '../server/config/machine-memory.js';
+import { humanBytes } from '../text/memory-units.js';
 
 /** Node's configuration file may hold a limit too. */
 const USER_LIMIT = /--max[-_](?:old[-_]space|heap)[-_]size|config-file/;
@@ -52,13 +53,23 @@ export function enlargeHeap(): void {
   }
 }
 
+/** A line for the log of a replica, which cannot refuse writes, if its heap could not be enlarged. */
+export function smallHeapAdvice(): string | undefined {
+  const [flag] = heapFlags();
+  return (
+    flag &&
+    `Node's heap is limited to ${humanBytes(v8Heap.limitBytes)}, which millions of small collections can ` +
+      `fill. To use all of the memory, start with NODE_OPTIONS=${flag}`
+  );
+}
+
 /** An execve closes all but the standard streams. Only Linux shows which others were inherited. */
 function wouldLoseChannel(args: readonly string[]): boolean {
   return (
     process.send !== undefined ||
     isDebuggerRequested() ||
     (process.platform === 'linux'
-      ? inheritedStdio().some((fd) => fd !== 'ignore' && fd > 2)
+      ? needsInheritedFiles(args)
       : args.some((arg) => arg.includes('/dev/fd/')))
   );
 }

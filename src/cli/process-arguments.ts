@@ -5,6 +5,7 @@
 import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
 import { withoutSecrets } from '../text/secrets.js';
+import { programName, setName } from './process-name.js';
 
 /** Kept, because a process title overwrites it. */
 let commandLine: string | undefined;
@@ -17,6 +18,7 @@ export function hideSecretArguments(): void {
   if (shown === whole) return;
   originalBytes(args);
   process.title = shown;
+  setName(programName(args[0]!));
 }
 
 export function textOrBytes(bytes: Buffer): string | Buffer {

@@ -1,8 +1,7 @@
 /** The process's title (`proc-title-template`), which `ps` shows, and its name, for `pidof`. */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { basename } from 'node:path';
 import type { ServerApi } from '../server/api/server.js';
 import { expandTitle } from '../server/config/value-checks.js';
+import { programName, setName } from './process-name.js';
 
 export function setProcessTitle(server: ServerApi, configFile: string | undefined): void {
   const path = process.argv[1] ?? 'respd';
@@ -16,28 +15,6 @@ export function setProcessTitle(server: ServerApi, configFile: string | undefine
   }
   // Except under Redis's names, a name that a template has chosen stays.
   if (!hasTitle || startsWithProgram || /^(?:redis|valkey)/.test(name)) setName(name);
-}
-
-/** Package managers start the program through a link, or by its file in `bin` or `dist`. */
-function programName(path: string): string {
-  const name = basename(path).replace(/\.c?js$/, '');
-  return name === 'main' ? 'respd' : name;
-}
-
-/**
- * On Linux, the process is named after Node.js, or after the first 15 bytes of its title. Redis
- * keeps the name of its program.
- */
-function setName(name: string): void {
-  if (process.platform !== 'linux') return;
-  try {
-    // Debian's pidof reads the name only if argv[0] has a space. Without a title, joining the
-    // arguments gives it one, and `ps` shows the same as before.
-    process.title = readFileSync('/proc/self/cmdline', 'utf8').replaceAll('\0', ' ').trimEnd();
-    writeFileSync('/proc/thread-self/comm', name);
-  } catch {
-    // /proc is missing or read-only.
-  }
 }
 
 function applyTemplate(

@@ -46,6 +46,7 @@ import { daemonize, filesOfParent, isDaemonChild, notifyParent } from './daemon.
 import { checkDebugger, keepDebuggerClosed } from './debugger.js';
 import { tuneFullCollections } from './full-collections.js';
 import { HEAP_GROWTH_PERIOD_MS, limitHeapGrowth } from './heap-growth.js';
+import { smallHeapAdvice } from './heap-size.js';
 import { isLaunched, joinLauncher } from './launched.js';
 import { OomScore } from './oom-score.js';
 import { unusedPasswordWarning } from './password-variables.js';
@@ -142,6 +143,8 @@ class ServerProcess implements BootHooks {
     server.begin();
     slowCronWhenIdle(server);
     this.announce();
+    const heapAdvice = server.replication.isReplica && !isLaunched() && smallHeapAdvice();
+    if (heapAdvice) log.notice(heapAdvice);
     if (!isLaunched()) logFirstSteps(server);
     for (const { kind } of server.network.listeners())
       log.notice(`Ready to accept connections ${kind}`);
@@ -208,11 +211,19 @@ class ServerProcess implements BootHooks {
     if (error instanceof AclStartError) notifyParent(`${error.message}\n`);
     else if (!failures?.isServing) fail(log, startFailure(error, this.settings.config, log));
     else if (error instanceof LoadError) {
+      if (error.message.includes('Permission denied'))
+        log.warning(ownerAdvice(this.settings.config));
       if (error.lastWords !== undefined) log.warning(error.lastWords);
       notifyParent("Can't load the data. Check the server log.\n");
     } else failures.end(error);
     process.exit(1);
   }
+}
+
+/** Data files are closed to other users, so one that root has copied or saved cannot be loaded. */
+function ownerAdvice({ values }: Config): string {
+  const user = process.getuid?.() ?? 'USER';
+  return `The server's user must be able to read its files. If another user has put them there, run as root: chown -R ${user} ${values.dir}`;
 }
 
 function readConfig(request: RunRequest, input: ConfigInput): Settings {

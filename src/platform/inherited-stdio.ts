@@ -34,6 +34,19 @@ export function inheritedStdio(): (number | 'ignore')[] {
   return stdio;
 }
 
+/**
+ * Whether closing the inherited descriptors could be noticed. That is not so for /dev/null, nor for a
+ * file that the parent holds open too, such as the lock of `flock`, unless an argument names it.
+ */
+export function needsInheritedFiles(args: readonly string[]): boolean {
+  const inherited = inheritedStdio().slice(3);
+  const ofParent = openFiles(process.ppid).filter(({ target }) => target.startsWith('/'));
+  const spare = new Set(['/dev/null', ...ofParent.map(({ target }) => target)]);
+  return openFiles('self')
+    .filter(({ fd }) => inherited.includes(fd))
+    .some(({ fd, target }) => !spare.has(target) || args.some((arg) => arg.endsWith(`/fd/${fd}`)));
+}
+
 function openFiles(pid: number | 'self'): OpenFile[] {
   const folder = `/proc/${pid}/fd`;
   return orNone(() => readdirSync(folder)).flatMap((fd) => {

@@ -71,6 +71,7 @@ describe.runIf(process.platform === 'linux')('ps shows no password of', () => {
     const { awaitOutput, child } = launch(opened.folder(), args);
     await awaitOutput(/news/);
     expect(commandOf(child.pid)).toContain(`cli -p ${port} -a (redacted)`);
+    expect(readFileSync(`/proc/${child.pid}/comm`, 'utf8')).toBe('respd\n');
   });
 
   test('respd run', async () => {

@@ -50,7 +50,7 @@ test('a direct connection leads to the replica, unless CLIENT INFO is refused', 
   expect(await report(master, '-a', 'secret')).toMatchObject({ nodes: { length: 2 }, skipped: [] });
   master.call('ACL', 'SETUSER', 'default', '-client|info');
   expect((await report(master, '-a', 'secret')).skipped).toMatchObject([
-    { reason: expect.stringContaining('refuses CLIENT INFO') },
+    { reason: expect.stringContaining('give its user +client|info') },
   ]);
 });
 

@@ -286,6 +286,7 @@ describe("the heap's size", () => {
   test.runIf(sized && process.platform === 'linux').each([
     ['is raised with a configuration from standard input', '- <<< "maxclients 77"', true],
     ['is raised with one from a process substitution', '<(echo maxclients 77)', true],
+    ['is raised beside a leaked /dev/null', '--maxclients 77 9</dev/null', true],
     [
       'stays with one from a descriptor that an execve would close',
       '/dev/fd/3 3< <(echo maxclients 77)',
@@ -297,6 +298,22 @@ describe("the heap's size", () => {
     const [client] = await opened.process(server);
     expect(await info(client, 'maxclients')).toBe(77);
     expect((await info(client, 'js_heap_limit')) === sizedBytes).toBe(isRaised);
+  });
+
+  test('is raised under flock, which keeps its lock', async () => {
+    const dir = opened.folder();
+    const command = [
+      'env',
+      'NODE_OPTIONS=',
+      'flock',
+      `${dir}/lock`,
+      process.execPath,
+      distFile('main.js'),
+    ];
+    const [client, server] = await opened.process(ServerProcess.other(command, dir));
+    const limit = await info(client, 'js_heap_limit');
+    await client.send('SHUTDOWN', 'NOSAVE').catch(() => server.ended);
+    expect(limit).toBe(sizedBytes);
   });
 
   test('follows an explicit --max-old-space-size', async () => {

@@ -270,6 +270,8 @@ export class Session {
     if (this.isInTransaction) return;
     if (reply.type === 'error') {
       if (name !== 'select' || !this.isUnattended) return;
+      const current = this.handshake.get(name)?.[1] ?? 0;
+      if (this.selectRefusal === undefined && String(words[1]) === String(current)) return;
       this.handshake.set(name, words);
       this.isHandshakeIncomplete = true;
       [this.selectRefusal] = String(reply.bytes).split(' ');

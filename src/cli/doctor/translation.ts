@@ -25,7 +25,7 @@ export async function findTranslation(
     info = await link.text('CLIENT', 'INFO');
   } catch (error) {
     if (!(error instanceof CommandError) || error.code === 'CLOSED') throw error;
-    return 'refuses CLIENT INFO, which would show a tunnel';
+    return 'may be behind a tunnel (to let the doctor check, give its user +client|info)';
   }
   const [, near = '', far = ''] = / addr=(.*) laddr=(.*?) fd=/.exec(info) ?? [];
   const isDirect = socket.remoteAddress ? isSameTcp(socket, near, far) : isSamePath(node, far);

@@ -187,7 +187,10 @@ export class Acl implements AclApi {
       fail('Critical error while loading ACLs. Exiting.', shown);
     }
     if (users.some(({ name }) => name === DEFAULT_USER)) this.keepPasswordOfFile();
-    if (isOpenToAll(this.defaultUser)) this.setDefaultPassword(requirepass);
+    if (requirepass !== '' && isOpenToAll(this.defaultUser)) {
+      this.setDefaultPassword(requirepass);
+      this.parts.log.notice(OVERRIDDEN);
+    }
     if (aclfile === '') return;
     const errors = this.readFile(undefined);
     if (errors !== undefined) fail(`Aborting Redis startup because of ACL errors: ${errors}`);
@@ -739,6 +742,9 @@ export class Acl implements AclApi {
     this.log.clear();
   }
 }
+
+const OVERRIDDEN =
+  "requirepass is in force, although the line 'user default' has nopass. To need no password, delete both lines.";
 
 function isOpenToAll({ isOn, isUnlimited, needsNoPassword }: User): boolean {
   return isOn && needsNoPassword && isUnlimited;

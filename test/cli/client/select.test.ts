@@ -30,6 +30,13 @@ test.each([
   });
 });
 
+test('a refused SELECT of the present database stops nothing', async () => {
+  expect(await run(NO_SELECT, '', 'SELECT 0\nFLUSHDB\n')).toMatchObject({
+    status: 0,
+    left: ['db1'],
+  });
+});
+
 test('respd cli stops after a refused SELECT in its input', async () => {
   const result = await run({}, '', 'SELECT 16\nFLUSHDB\n', 'respd cli');
   expect(result).toMatchObject({ status: 1, left: ['db0', 'db1'] });

@@ -37,6 +37,7 @@ function makeSession(config: Config): Session {
     server: {
       config,
       log: { notice: note, warning: note },
+      persistence: { configRewritten() {} },
       stats: { reset: () => note('stats reset') },
       commands: { resetStats: () => note('commands reset') },
     },
