@@ -100,6 +100,8 @@ export interface Disk {
   readLater?(fd: number, buf: Uint8Array, done: (error: unknown, count: number) => void): void;
   /** The device and inode of a path or an open file; undefined if there is none. */
   fileId?(file: number | string): string | undefined;
+  /** When a file's content was last changed (its mtime), in Unix ms; 0 if it does not exist. */
+  modifiedMs?(path: string): number;
   /**
    * A file's size and time of modification, which a chown, a new link and `cp -a` leave as they are.
    * @returns an empty string if there is no file
@@ -176,6 +178,7 @@ export function diskWith(appending: Appending): Disk {
     readLater: (fd, buf, done) => read(fd, buf, 0, buf.length, 0, done),
     removeIfEmpty,
     fileId,
+    modifiedMs: (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0,
     stampOf,
     close: closeFile,
     rename: renameFile,

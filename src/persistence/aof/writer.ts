@@ -66,6 +66,8 @@ export interface AofWriterParts {
   /** Whether the latency monitor is enabled. `onLatency` receives its samples, in microseconds. */
   timesWrites?(): boolean;
   onLatency?(event: AofLatencyEvent, micros: number): void;
+  /** A write has failed with this error. @returns whether space has been freed for another attempt */
+  makeRoom?(failure: string): boolean;
   /** Called before each write, for DEBUG AOF-FLUSH-SLEEP. */
   beforeWrite?(): void;
   /** A background fsync has finished. */
@@ -364,14 +366,14 @@ export class AofWriter {
     const began = isTimed ? parts.clock.micros() : 0;
     let written = 0;
     let error: unknown;
-    try {
-      while (written < expected) {
+    while (written < expected && error === undefined) {
+      try {
         const n = parts.files.write(this.fd, buffer.bytes, written, expected - written);
         if (n <= 0) break;
         written += n;
+      } catch (thrown) {
+        if (!parts.makeRoom?.(systemErrorText(thrown))) error = thrown;
       }
-    } catch (thrown) {
-      error = thrown;
     }
     if (isTimed) this.reportWrite(parts.clock.micros() - began);
     if (written < expected) return this.failWrite(written, expected, error);

@@ -17,29 +17,52 @@ export interface Replacement {
   readonly warning: string | undefined;
 }
 
+/** Stamps (`Disk.stampOf`) of the files that a server knows. */
+export interface KnownFiles {
+  /** The RDB file that it last loaded or saved. */
+  readonly own: string;
+  /** The side copy that was there at its start. */
+  readonly earlierCopy: string;
+}
+
 /**
- * @param ownStamp the stamp of the file that the server last loaded or saved; undefined if any file may go
- * @returns undefined if `ownStamp` is
+ * @param known undefined if any file may go
+ * @returns undefined if `known` is
  * @throws the file system's errors
  */
 export function replaceRdbFile(
   disk: Disk,
   temporary: string,
   path: string,
-  ownStamp: string | undefined,
+  known: KnownFiles | undefined,
 ): Replacement | undefined {
-  const replacement =
-    ownStamp === undefined
-      ? undefined
-      : { stamp: disk.stampOf!(temporary), warning: keepIfForeign(disk, path, ownStamp) };
+  const replacement = known && {
+    stamp: disk.stampOf!(temporary),
+    warning: keepIfForeign(disk, path, known),
+  };
   disk.rename(temporary, path);
   return replacement;
 }
 
-function keepIfForeign(disk: Disk, path: string, ownStamp: string): string | undefined {
-  const kept = path + SIDE_COPIES.foreign_rdb.suffix;
+export function foreignCopyOf(path: string): string {
+  return path + SIDE_COPIES.foreign_rdb.suffix;
+}
+
+/**
+ * While two servers run, the copy is always the other's last save. After their restart, both have loaded
+ * the same file, and the copy may be all that is left of one server's data. So a smaller file spares it.
+ */
+function keepIfForeign(disk: Disk, path: string, known: KnownFiles): string | undefined {
+  const kept = foreignCopyOf(path);
   try {
-    if (['', ownStamp].includes(disk.stampOf!(path))) return undefined;
+    if (['', known.own].includes(disk.stampOf!(path))) return undefined;
+    const isEarlier = known.earlierCopy !== '' && disk.stampOf!(kept) === known.earlierCopy;
+    if (isEarlier && disk.sizeOf(kept) > disk.sizeOf(path))
+      return sideCopyText(
+        'foreign_rdb',
+        basename(kept),
+        'a larger one from before this start is still there',
+      );
     keepFile(disk, path, kept);
     return sideCopyText('foreign_rdb', basename(kept));
   } catch (error) {

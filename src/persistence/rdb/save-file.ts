@@ -50,7 +50,7 @@ export function saveRdbFile(
   path: string,
   keyspace: Keyspace,
   settings: SaveSettings,
-  { like, ownStamp }: Pick<SaveJob, 'like' | 'ownStamp'> = {},
+  { like, known }: Pick<SaveJob, 'like' | 'known'> = {},
 ): Replacement | undefined {
   const { compresses, sums, syncs } = settings;
   const format = new RdbFormat(settings);
@@ -61,7 +61,7 @@ export function saveRdbFile(
       temporary: ['temp-', '.rdb'],
       name: basename(path),
       like,
-      ownStamp,
+      known,
       compresses,
       sums,
       syncs,

@@ -13,7 +13,7 @@
  * exits. If the pipe closes before `End`, the worker deletes its file.
  */
 import type { DigestData } from '../aof/file-digest.js';
-import type { Replacement } from '../rdb/replace-file.js';
+import type { KnownFiles, Replacement } from '../rdb/replace-file.js';
 
 export const READY = 'ready';
 
@@ -38,7 +38,7 @@ export interface SaveJob {
   /** A file whose permissions the new file inherits. Defaults to the file that it replaces. */
   readonly like?: string;
   /** See `replaceRdbFile`. */
-  readonly ownStamp?: string;
+  readonly known?: KnownFiles;
   /** `rdbcompression` */
   readonly compresses: boolean;
   /** `rdbchecksum` */

@@ -82,12 +82,12 @@ export class SaveWorker {
       this.fd = -1;
       disk.close(fd);
     });
-    const { digests, directory, name, ownStamp } = this.job;
+    const { digests, directory, name, known } = this.job;
     let replacement: Replacement | undefined;
     const digest = digests ? FileDigest.ofFile(disk, this.path) : undefined;
     if (name !== undefined) {
       this.attempt('rename', () => {
-        replacement = replaceRdbFile(disk, this.path, join(directory, name), ownStamp);
+        replacement = replaceRdbFile(disk, this.path, join(directory, name), known);
       });
       this.attempt('directory', () => disk.syncFolder(directory));
     }

@@ -97,11 +97,11 @@ export class ReceivedFile {
   }
 
   /** Renames the file to `dbfilename`. @returns an error message, or undefined on success */
-  install(own: Pick<OwnRdbFile, 'replaced' | 'stamp'>): string | undefined {
+  install(own: Pick<OwnRdbFile, 'known' | 'replaced'>): string | undefined {
     const { disk, path, temporary } = this;
     if (!this.isOpen) return 'Discarding the DB received from the master: the sync was canceled';
     try {
-      own.replaced(replaceRdbFile(disk, temporary, path, own.stamp));
+      own.replaced(replaceRdbFile(disk, temporary, path, own.known));
     } catch (error) {
       return this.failed(error);
     }

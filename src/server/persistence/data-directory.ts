@@ -193,6 +193,7 @@ function translating(
     sizeOf: (path) => disk.sizeOf(locate(path)),
     statLater: (path, done) => disk.statLater(translate(path), done),
     changedMs: (path) => disk.changedMs(locate(path)),
+    modifiedMs: (path) => disk.modifiedMs!(locate(path)),
     stampOf: (path) => disk.stampOf!(locate(path)),
     touch: (path) => disk.touch(locate(path)),
     touchLater: (path) => disk.touchLater!(translate(path)),

@@ -250,7 +250,9 @@ export class Persistence implements PersistenceApi {
     // This comes first, because `rdbSaves.flushed` saves at once.
     this.moduleKeep.flushed();
     // A FLUSHALL in the AOF is history, and the RDB file may have later data.
-    if (!this.isLoadingInPlace) this.rdbSaves.flushed();
+    if (this.isLoadingInPlace) return;
+    this.appendOnly.abandoned.flushed();
+    this.rdbSaves.flushed();
   }
 
   configRewritten(): void {

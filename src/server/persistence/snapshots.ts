@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { DigestData } from '../../persistence/aof/file-digest.js';
 import type { Disk } from '../../persistence/disk.js';
-import type { Replacement } from '../../persistence/rdb/replace-file.js';
+import type { KnownFiles, Replacement } from '../../persistence/rdb/replace-file.js';
 import type { SnapshotFormat } from '../../persistence/snapshot/format.js';
 import { FrameSink } from '../../persistence/snapshot/frame-sink.js';
 import type { SaveStep } from '../../persistence/snapshot/frames.js';
@@ -53,7 +53,7 @@ export interface SnapshotRequest {
   /** A file whose permissions the new file inherits. Defaults to the file that it replaces. */
   readonly like?: string;
   /** See `replaceRdbFile`. */
-  readonly ownStamp?: string;
+  readonly known?: KnownFiles;
   /** Whether to fsync the file incrementally. */
   readonly syncs: boolean;
   /** Called when the snapshot has ended, whatever the outcome. */
@@ -276,7 +276,7 @@ class Running {
       directory: disk.locate?.(directory) ?? directory,
       temporary,
       name,
-      ownStamp: request.ownStamp,
+      known: request.known,
       like: like && (disk.locate?.(like) ?? like),
       compresses,
       sums: config.values.rdbchecksum,

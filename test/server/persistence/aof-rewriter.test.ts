@@ -101,7 +101,7 @@ function make(directives: DirectiveOptions = {}): void {
     sleep() {},
     onFatal() {},
     onHealth() {},
-    side: { keepAof() {} },
+    side: { keepAof() {}, makeRoom: () => false },
     isDoubted: () => false,
     directory: { isDeleted: false, isMoved: false },
     ownFile: { stamp: undefined },

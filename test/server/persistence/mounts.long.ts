@@ -68,6 +68,14 @@ describe.skipIf(lacks(ROOT_NAMESPACES))('a server on a mounted volume', () => {
     expect(server.output).not.toContain('Background saving error');
   });
 
+  test('takes the room of a side copy for its AOF, and does not exit with appendfsync always', async () => {
+    const dir = opened.folder();
+    const mount = `mount -t tmpfs -o size=2m none ${dir} && head -c 1500000 /dev/zero >${dir}/dump.rdb.foreign`;
+    const { client, server } = await start(mount, dir, '--appendfsync', 'always');
+    expect(await ask(client, `SET big ${'x'.repeat(1_200_000)}`)).toBe('+OK');
+    await server.logs(/dump.rdb.foreign .* has been deleted/);
+  });
+
   describe('as a replica, with 2 MB of data', () => {
     const EXAMPLE = readFileSync(new URL('../../../deploy/respd.conf', import.meta.url), 'utf8')
       .match(/^(?!bind|dir)\w.*/gm)!

@@ -94,6 +94,15 @@ describe('a start that leaves a newer file out', () => {
     expect([await live(), await live(AOF)]).toEqual(['', 'a']);
   });
 
+  test('keeps it after a chown of all files', async () => {
+    await live(AOF, 'SET a 1', 'SAVE');
+    await later();
+    await live(AOF, 'SET b 1');
+    for (const name of ['appendonlydir/appendonly.aof.1.incr.aof', 'dump.rdb'])
+      fs.chmodSync(at(name), 0o600);
+    expect([await live(), await keysIn('appendonlydir.unloaded')]).toEqual(['a', 'ab']);
+  });
+
   test('keeps nothing if it fails', async () => {
     await live(AOF, 'SET a 1', 'SAVE');
     fs.appendFileSync(at('appendonlydir', 'appendonly.aof.1.incr.aof'), 'rubbish\r\n');
@@ -129,6 +138,13 @@ describe('an RDB file that another process has put there', () => {
     await expect.poll(server.info).toContain('master_link_status:up');
     await server.run('SAVE');
     expect(await keysIn('dump.rdb.foreign')).toBe('other');
+  });
+
+  test('does not replace a larger copy from before the start', async () => {
+    const [a, b] = [await start({}, ['MSET x 1 y 2 z 3']), await start({}, ['SET b 1'])];
+    for (const { server } of [a, b]) await server.close();
+    for (const { server } of [await start(), await start()]) await server.close();
+    expect([await live(), await keysIn('dump.rdb.foreign')]).toEqual(['b', 'xyz']);
   });
 
   test('so two servers in one directory both have their last save', async () => {
@@ -215,6 +231,21 @@ describe('after CONFIG SET appendonly yes, a start with appendonly no', () => {
     await later();
     fs.writeFileSync(at('dump.rdb'), fs.readFileSync(at('dump.rdb')));
     expect(await live()).toBe('a');
+  });
+
+  test('keeps the AOF if the directory was copied without its times', async () => {
+    await live({}, ...SWITCH);
+    const copy = opened.folder();
+    await later();
+    fs.cpSync(dir, copy, { recursive: true });
+    dir = copy;
+    expect([await live(), await keysIn('appendonlydir.unloaded')]).toEqual(['a', 'ab']);
+  });
+
+  test('does not undo a FLUSHALL of a server that saves nothing', async () => {
+    const cache = { save: '' };
+    await live(cache, 'CONFIG SET appendonly yes', 'SET a 1');
+    expect([await live(cache, 'FLUSHALL'), await live(cache)]).toEqual(['a', '']);
   });
 
   test('loads the RDB file if the AOF was turned off again', async () => {

@@ -4,7 +4,7 @@
  *
  *     event, once `appendonly` has been changed      the record says
  *     the AOF is complete, or a save ends beside it  the RDB file is abandoned
- *     the AOF is turned off                          nothing
+ *     the AOF is turned off, or FLUSHALL follows     nothing
  *     a save has writes from after that              the AOF is abandoned
  *
  * The record is the file `<appendfilename>.abandoned` in the AOF's directory. It has the abandoned file's
@@ -26,7 +26,11 @@ import type { Config } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
 import type { OwnRdbFile } from '../rdb/own-file.js';
 
-export type DataFile = 'rdb' | 'aof';
+export interface Abandoned {
+  readonly file: 'rdb' | 'aof';
+  /** False after a restore, but also after the directory was copied without its times. */
+  readonly isUnchanged: boolean;
+}
 
 export interface AbandonedFileParts {
   readonly config: Config;
@@ -57,18 +61,23 @@ export class AbandonedFile {
     return orNone(() => [this.parts.disk.isFile(this.path)])[0] ?? false;
   }
 
-  /** At the start: the file that an earlier server has abandoned, if it is unchanged. */
-  find(manifest: Manifest): DataFile | undefined {
+  /** At the start: the file that an earlier server has abandoned. The record of a changed one is deleted. */
+  find(manifest: Manifest): Abandoned | undefined {
     const { disk, ownFile } = this.parts;
     if (manifest.isEmpty || !this.hasRecord) return undefined;
     let text = '';
     this.attempt(() => {
       text = readSmallFile(disk, this.path).toString();
     });
-    if (text === this.rdbRecord) return 'rdb';
-    if (ownFile.stamp && text === this.aofRecord(manifest)) return 'aof';
-    this.forget();
-    return undefined;
+    const file = (['rdb', 'aof'] as const).find((kind) => text.startsWith(`1 ${kind} `));
+    const isUnchanged = text === (file === 'rdb' ? this.rdbRecord : this.aofRecord(manifest));
+    // Without an RDB file, the AOF is all that is left.
+    if (file === undefined || (file === 'aof' && !ownFile.stamp)) {
+      this.forget();
+      return undefined;
+    }
+    if (!isUnchanged) this.forget();
+    return { file, isUnchanged };
   }
 
   /** The start has loaded the AOF although it is off, so the first save must update the record. */
@@ -97,13 +106,18 @@ export class AbandonedFile {
     });
   }
 
+  /** After FLUSHALL, no start may bring the keys back from an AOF that is off. */
+  flushed(): void {
+    if (this.switchedAt !== undefined && !this.parts.config.values.appendonly) this.forget();
+  }
+
   private forget(): void {
     this.attempt(() => {
       if (this.hasRecord) this.parts.disk.remove(this.path);
     });
   }
 
-  private get path(): string {
+  get path(): string {
     const { appenddirname, appendfilename, dir } = this.parts.config.values;
     return join(dir, appenddirname, `${appendfilename}.abandoned`);
   }

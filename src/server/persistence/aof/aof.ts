@@ -39,6 +39,7 @@ import type { StreamPosition } from '../../api/replication/replication.js';
 import type { ServerClock } from '../../clock/clock.js';
 import type { Propagation, PropagationSink } from '../../propagation/propagation.js';
 import type { DataLocks } from '../data-locks.js';
+import type { SideCopies } from '../side-copies.js';
 import { AofChecksums } from './checksums.js';
 import type { WatchedFiles } from './file-watch.js';
 import { FirstBase } from './first-base.js';
@@ -55,6 +56,7 @@ export interface AppendOnlyParts {
   readonly locks: Pick<DataLocks, 'areHeld' | 'markUsed'>;
   readonly log: Log;
   readonly propagation: Propagation;
+  readonly side: Pick<SideCopies, 'makeRoom'>;
   /** The replication ID and offset, if they are known to describe the data set. */
   position(): StreamPosition | undefined;
   /** The position in a synchronous group, if there is one. */
@@ -126,6 +128,7 @@ export class AppendOnlyFile implements PropagationSink {
       sequence: () => propagation.sequence,
       timesWrites: () => parts.timesWrites(),
       onLatency: (event, micros) => parts.onLatency(event, micros),
+      makeRoom: (failure) => parts.side.makeRoom(failure),
       beforeWrite: () => {
         if (this.flushSleepMicros > 0) parts.sleep(this.flushSleepMicros / 1000);
       },

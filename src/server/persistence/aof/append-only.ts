@@ -22,7 +22,7 @@ export interface AppendOnlyServiceParts
     Pick<LockFileParts, 'address'> {
   readonly base: BaseWriter;
   readonly ownFile: OwnRdbFile;
-  readonly side: Pick<SideCopies, 'keepAof'>;
+  readonly side: Pick<SideCopies, 'keepAof' | 'makeRoom'>;
   /** Whether this is a loaded AOF whose JSON commands are in doubt. */
   isDoubted(manifest: Manifest): boolean;
   /** The total number of changes since the start. */

@@ -25,7 +25,7 @@ import { rescueWarnings } from '../aof/rescue.js';
 import type { OwnRdbFile } from '../rdb/own-file.js';
 import type { SideCopies } from '../side-copies.js';
 import { type AofLoadingParts, type AofOnDisk, AofSource } from './aof-source.js';
-import { leftOutText } from './left-out.js';
+import { type FileTimes, isLater, leftOutText } from './left-out.js';
 import type { Loading, LoadOutcome, LoadSource } from './loading.js';
 import { openRdbFile } from './rdb-source.js';
 
@@ -111,18 +111,27 @@ export class DataLoader implements LoadingApi {
     // A corrupt manifest is reported even if the AOF is disabled.
     const onDisk = this.find(appendonly);
     if (!('manifest' in onDisk)) throw new LoadError(onDisk.reason, undefined);
-    const isAbandoned = abandoned.find(onDisk.manifest) === (appendonly ? 'aof' : 'rdb');
-    let outcome = isAbandoned ? await this.loadOther(onDisk, appendonly) : NOT_LOADED;
-    if (outcome?.kind === 'failed') outcome = await this.loadConfigured(onDisk, appendonly);
+    const record = abandoned.find(onDisk.manifest);
+    const isAbandoned = record?.file === (appendonly ? 'aof' : 'rdb');
+    const loadsOther = isAbandoned && record.isUnchanged;
+    let outcome = loadsOther ? await this.loadOther(onDisk, appendonly) : NOT_LOADED;
+    if (outcome?.kind === 'failed') {
+      const leftOut = this.leftOut(onDisk, appendonly, isAbandoned);
+      outcome = await this.loadConfigured(onDisk, appendonly, leftOut);
+    }
     if (outcome?.kind === 'failed') throw new LoadError(outcome.reason, outcome.lastWords);
     if (outcome === undefined) return false;
     aof.resume();
     return true;
   }
 
-  private async loadConfigured(onDisk: AofOnDisk, appendonly: boolean): Promise<Outcome> {
+  /** @param leftOut the warning, if the other file may have later writes */
+  private async loadConfigured(
+    onDisk: AofOnDisk,
+    appendonly: boolean,
+    leftOut: string | undefined,
+  ): Promise<Outcome> {
     const { keepFiles, rdb, side } = this.parts;
-    const leftOut = this.leftOut(onDisk, appendonly);
     const keepsFiles = leftOut !== undefined && rdb.config.values['keep-previous-files'];
     const failure = keepsFiles ? keepFiles() : undefined;
     if (failure !== undefined) return { kind: 'failed', reason: failure };
@@ -147,7 +156,8 @@ export class DataLoader implements LoadingApi {
     const [other, named] = appendonly ? [dbfilename, appenddirname] : [appenddirname, dbfilename];
     log.warning(
       `Loading ${other} instead of ${named}: it has the writes since CONFIG SET appendonly ` +
-        `${appendonly ? 'no' : 'yes'}, which is not in the configuration.`,
+        `${appendonly ? 'no' : 'yes'}, which is not in the configuration. To load ${named} ` +
+        `instead, stop the server without saving, and delete ${this.parts.abandoned.path}`,
     );
     const outcome = await (appendonly ? this.replaceAof(onDisk) : this.loadUnusedAof());
     if (outcome?.kind !== 'failed') return outcome;
@@ -177,14 +187,33 @@ export class DataLoader implements LoadingApi {
     return outcome;
   }
 
-  /** The warning if the older of the RDB file and the AOF is to be loaded. */
-  private leftOut(onDisk: AofOnDisk, appendonly: boolean): string | undefined {
-    const { changedMs: aofMs, files, manifest } = onDisk;
+  /**
+   * The warning if the file that `appendonly` does not name may have later writes.
+   * @param isAbandoned whether it is known to have had them
+   */
+  private leftOut(
+    onDisk: AofOnDisk,
+    appendonly: boolean,
+    isAbandoned: boolean,
+  ): string | undefined {
+    const { changedMs, files, manifest, store } = onDisk;
     const { appenddirname, appendfilename, dbfilename } = this.parts.rdb.config.values;
-    const rdbMs = files.changedMs(this.rdbPath);
     if (appendonly && manifest.isEmpty) return undefined;
+    const modifiedMs = (path: string) => files.modifiedMs?.(path) ?? 0;
+    const last = manifest.parts.at(-1);
+    const aofTimes: FileTimes = {
+      changedMs,
+      modifiedMs: last ? modifiedMs(store.path(last.name)) : 0,
+    };
+    const rdbTimes: FileTimes = {
+      changedMs: files.changedMs(this.rdbPath),
+      modifiedMs: modifiedMs(this.rdbPath),
+    };
+    const isLeftOut =
+      isAbandoned || (appendonly ? isLater(rdbTimes, aofTimes) : isLater(aofTimes, rdbTimes));
     const aof = manifest.isEmpty ? appendfilename : appenddirname;
-    return leftOutText(appendonly, { rdbFile: dbfilename, aof, rdbMs, aofMs });
+    const names = { aof, rdbFile: dbfilename, hasRdbFile: rdbTimes.changedMs !== 0 };
+    return isLeftOut ? leftOutText(appendonly, names) : undefined;
   }
 
   /** Whether this is the AOF that `warning` is about. A rewrite gives it another first file. */

@@ -9,9 +9,13 @@ export interface FoundData {
   readonly rdbFile: string;
   /** The AOF directory, or the single file of Redis before 7.0. */
   readonly aof: string;
-  /** When each was last changed, in Unix ms; 0 if it does not exist. */
-  readonly rdbMs: number;
-  readonly aofMs: number;
+  readonly hasRdbFile: boolean;
+}
+
+/** A file's ctime and mtime in Unix ms; 0 if it does not exist. */
+export interface FileTimes {
+  readonly changedMs: number;
+  readonly modifiedMs: number;
 }
 
 /** Tolerances for files that were copied together, and for timestamps in whole seconds. */
@@ -24,18 +28,25 @@ export function isNewer(changedMs: number, otherMs: number): boolean {
   return changedMs > otherMs + (isCoarse ? COARSE_TIME_MS : SAME_TIME_MS);
 }
 
-/** @param appendonly whether the AOF was loaded @returns undefined if no warning is needed */
-export function leftOutText(appendonly: boolean, found: FoundData): string | undefined {
-  const { rdbFile, rdbMs, aof, aofMs } = found;
+/**
+ * The ctime shows a restore, even of a file with an old mtime. After `chown -R` or `cp -a`, all files
+ * have the same ctime, and only the mtime shows their order.
+ */
+export function isLater(file: FileTimes, other: FileTimes): boolean {
+  if (isNewer(other.changedMs, file.changedMs)) return false;
+  return isNewer(file.changedMs, other.changedMs) || isNewer(file.modifiedMs, other.modifiedMs);
+}
+
+/** @param appendonly whether the AOF was loaded */
+export function leftOutText(appendonly: boolean, found: FoundData): string {
+  const { aof, hasRdbFile, rdbFile } = found;
   if (appendonly) {
-    if (!isNewer(rdbMs, aofMs)) return undefined;
     return (
       `${rdbFile} is newer than the append only file (${aof}), which was loaded, and will be overwritten by ` +
       `the next save. To load ${rdbFile} instead: SHUTDOWN NOSAVE, move ${aof} away, and start again.`
     );
   }
-  if (!isNewer(aofMs, rdbMs)) return undefined;
-  const loaded = rdbMs === 0 ? 'nothing was loaded' : `${rdbFile} was loaded, which is older`;
+  const loaded = hasRdbFile ? `${rdbFile} was loaded, which is older` : 'nothing was loaded';
   return (
     `There is an append only file (${aof}), but appendonly is off: ${loaded}. To load the append only file ` +
     'instead: SHUTDOWN NOSAVE, and start again with appendonly yes.'

@@ -80,7 +80,7 @@ export class FinalSave {
         directory: values.dir,
         temporary: ['temp-', '.rdb'],
         name: values.dbfilename,
-        ownStamp: this.parts.ownFile.stamp,
+        known: this.parts.ownFile.known,
         compresses: values.rdbcompression,
         sums: values.rdbchecksum,
         syncs: values['rdb-save-incremental-fsync'],

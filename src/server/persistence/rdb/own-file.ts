@@ -4,7 +4,11 @@
  */
 import { join } from 'node:path';
 import type { Disk } from '../../../persistence/disk.js';
-import type { Replacement } from '../../../persistence/rdb/replace-file.js';
+import {
+  foreignCopyOf,
+  type KnownFiles,
+  type Replacement,
+} from '../../../persistence/rdb/replace-file.js';
 import { orNone } from '../../../platform/or-none.js';
 import type { Config } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
@@ -12,6 +16,7 @@ import type { Log } from '../../api/log.js';
 export class OwnRdbFile {
   /** Undefined if the server loads no files, or no other process can see its disk. */
   stamp: string | undefined = undefined;
+  private earlierCopy = '';
 
   constructor(
     private readonly config: Config,
@@ -30,9 +35,17 @@ export class OwnRdbFile {
     return dbfilename && join(dir, dbfilename);
   }
 
+  get known(): KnownFiles | undefined {
+    const { earlierCopy, stamp } = this;
+    return stamp === undefined ? undefined : { own: stamp, earlierCopy };
+  }
+
   /** Takes the present file as the server's own. If it cannot be examined, its load reports that. */
   adopt(): void {
-    [this.stamp] = orNone(() => [this.disk.stampOf?.(this.path)]);
+    const paths = [this.path, foreignCopyOf(this.path)];
+    [this.stamp, this.earlierCopy = ''] = orNone(() =>
+      paths.map((path) => this.disk.stampOf?.(path)),
+    );
   }
 
   replaced(replacement: Replacement | undefined): void {

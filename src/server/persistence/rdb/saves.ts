@@ -100,7 +100,7 @@ export class RdbSaves {
     config.fileGuard?.beforeWrite('dbfilename');
     const path = join(values.dir, values.dbfilename);
     try {
-      const job = { ownStamp: ownFile.stamp };
+      const job = { known: ownFile.known };
       ownFile.replaced(saveRdbFile(disk, path, keyspace, rdbSettings(settings, false), job));
     } catch (error) {
       if (!(error instanceof SaveError)) throw error;
@@ -218,7 +218,7 @@ export class RdbSaves {
         directory: values.dir,
         temporary: TEMPORARY,
         ...(isRdbFile
-          ? { name: values.dbfilename, ownStamp: this.parts.ownFile.stamp }
+          ? { name: values.dbfilename, known: this.parts.ownFile.known }
           : { like: join(values.dir, values.dbfilename) }),
         syncs: values['rdb-save-incremental-fsync'],
         onEnd: (end) => {
