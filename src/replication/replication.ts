@@ -431,6 +431,7 @@ export class Replication implements ReplicationApi, ServerPart {
 
   follow(master: MasterAddress, kind: MasterKind = this.orderedKind): void {
     if (kind !== 'same') this.guard.leftMaster(kind, this.isReplica);
+    if (this.lostData.hasYielded) this.guard.saveOwnWrites();
     this.lostData.end();
     this.member?.resign();
     this.parts.config.force('replicaof', master);

@@ -14,7 +14,7 @@ export const SIDE_COPIES = {
   before_sync: {
     of: 'dbfilename',
     suffix: '.before-sync',
-    holds: 'the data that this replica had when its master came back with less',
+    holds: 'the data that this server had before it synced with a master that lacked some of it',
   },
   unloaded_rdb: {
     of: 'dbfilename',

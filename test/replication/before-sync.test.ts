@@ -234,7 +234,8 @@ describe('a failover', () => {
     const { ask, master, replica, restart } = await cluster(4, AUTO);
     await restart(master);
     expect([await ask(replica, 'GET b'), master.text('b')]).toEqual(['kept', 'kept']);
-    expect([master, replica].map(keysKeptBy)).toEqual([undefined, undefined]);
+    // The master has taken one write before it yielded.
+    expect([master, replica].map(keysKeptBy)).toEqual(['1', undefined]);
   });
 
   test('in a cluster does not undo a restore', async () => {
@@ -262,10 +263,12 @@ describe('a failover', () => {
 
   test("by respd's Sentinels replaces a master that returns empty", async () => {
     const { leader, pass, restart, servers } = await underSentinels(false);
+    Object.assign(servers[0].directives, SAVES);
     await restart(servers[0]);
     await pass(25);
     expect(leader()).not.toBe(servers[0]);
     expect(servers.map((server) => server.text('b'))).toEqual(['kept', 'kept', 'kept']);
+    expect(keysKeptBy(servers[0])).toBe('1');
   });
 
   /** @returns once its first base file has failed */

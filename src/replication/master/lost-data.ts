@@ -17,6 +17,7 @@
  *
  * If the replica can be promoted, the master yields: it refuses writes, and a failover replaces it.
  * That discards what it has accepted since its start, so it yields only for the first `repl-timeout`.
+ * With `auto`, it saves those writes before it follows its successor.
  */
 import { LogThrottle } from '../../platform/log-throttle.js';
 import type { ClientApi } from '../../server/api/client.js';
@@ -40,7 +41,7 @@ const FILE_TIME_STEP_MS = 2000;
 
 const YIELDS = 'Writes are refused until a failover, for at most repl-timeout.';
 const IS_FOLLOWED =
-  'That replica will sync anyway. Its server log says where it has saved its data.';
+  'That replica will sync unless it is promoted. Its server log says where it has saved its data.';
 const IS_REFUSED =
   'If you have restored it on purpose, set replica-refuse-empty-master to no on that ' +
   'replica until it has synced, and then set it back. Otherwise follow "Promoting the ' +
@@ -58,6 +59,8 @@ export interface LostDataParts {
 export class LostData {
   /** Whether it has started empty as a master, and has not synced with any server since. */
   isBlank = false;
+  /** Whether it has asked to be replaced. Its successor lacks the writes since its start. */
+  hasYielded = false;
   /** Undefined once the server has been a replica: its data then no longer comes from its start. */
   private start: { readonly atMs: number; readonly isEmpty: boolean } | undefined = undefined;
   /** Whether it was promoted without any data. */
@@ -83,7 +86,7 @@ export class LostData {
   /** The server has become a replica. */
   end(): void {
     this.start = undefined;
-    this.isEmptySuccessor = false;
+    this.hasYielded = this.isEmptySuccessor = false;
   }
 
   /** The server is being promoted, and has neither keys nor a position. */
@@ -116,6 +119,7 @@ export class LostData {
     const { canBePromoted, follows } = check;
     const address = this.addressOf(client);
     const yields = canBePromoted && this.mayYield && (!follows || this.start!.isEmpty);
+    this.hasYielded ||= yields;
     if (yields) this.successors.add(address);
     else this.successors.delete(address);
     const effect = this.isYielding ? YIELDS : follows ? IS_FOLLOWED : IS_REFUSED;

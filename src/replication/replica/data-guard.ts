@@ -146,6 +146,11 @@ export class DataGuard {
     return replaced.reduce((sum, { size }) => sum + size, 0) > 2 * first.size;
   }
 
+  /** This server has yielded, and is about to follow a master that lacks its writes. */
+  saveOwnWrites(): void {
+    if (followsAnyway(this.parts.config) && this.parts.hasKeys()) this.saveFirst();
+  }
+
   /** @returns the reason to put the sync off, unless there is nothing to wait for */
   private saveFirst(): string | undefined {
     if (!this.hasRequestedSave) this.parts.beforeSync.request();

@@ -50,7 +50,7 @@ export interface MasterLinkParts extends ConnectionParts {
   random(): number;
   /** Generates a random replication ID. */
   makeId(): string;
-  /** Whether retries wait, because the data that a full sync would replace is being saved. */
+  /** Whether connecting must wait, because the data that a full sync would replace is being saved. */
   isHeld(): boolean;
   /** Called before the stream is applied. */
   onSynced(isFull: boolean): void;
@@ -122,11 +122,11 @@ export class MasterLink {
 
   // ---- choosing the master
 
-  /** Switches to `master` and connects at once. */
+  /** Switches to `master` and connects at once, unless the link is held. */
   follow(master: MasterAddress): void {
     this.drop();
     this.expect(master);
-    this.connect('Connecting to');
+    if (!this.parts.isHeld()) this.connect('Connecting to');
   }
 
   /**

@@ -1,5 +1,5 @@
 /**
- * Saves a replica's data as a side copy, before it follows a master that has lost some of it
+ * Saves a replica's data as a side copy, before it follows a master that lacks some of it
  * (replication/replica/data-guard.ts). The replica does not connect meanwhile, and still serves reads.
  *
  * A master that crashes once tends to crash again, when the replica has only its few newest keys. So for
@@ -42,7 +42,7 @@ export class BeforeSyncSave {
     const plan =
       why === undefined ? 'are being saved first' : `are not saved first, because ${why}`;
     this.parts.log.warning(
-      `The master may have lost data. A full sync will replace the ${this.keys} keys here, which ${plan}.`,
+      `The master may lack data that this server has. A full sync will replace the ${this.keys} keys here, which ${plan}.`,
     );
     if (why === undefined) this.state = 'due';
   }
