@@ -53,7 +53,7 @@ export function enlargeHeap(): void {
   }
 }
 
-/** A line for the log of a replica, which cannot refuse writes, if its heap could not be enlarged. */
+/** A line for the server log of a replica, which cannot refuse writes, if its heap could not be enlarged. */
 export function smallHeapAdvice(): string | undefined {
   const [flag] = heapFlags();
   return (

@@ -234,8 +234,16 @@ describe('a failover', () => {
     const { ask, master, replica, restart } = await cluster(4, AUTO);
     await restart(master);
     expect([await ask(replica, 'GET b'), master.text('b')]).toEqual(['kept', 'kept']);
-    // The master has taken one write before it yielded.
-    expect([master, replica].map(keysKeptBy)).toEqual(['1', undefined]);
+    expect([master, replica].map(keysKeptBy)).toEqual([undefined, undefined]);
+  });
+
+  test('in a cluster leaves the writes that such a master has taken in its side file', async () => {
+    const { ask, master, pass, replica, restart } = await cluster(4, AUTO);
+    replica.host.sleeps(5000);
+    await restart(master);
+    expect(await ask(master, 'MSET {b}1 1 {b}2 2')).toBe('OK');
+    await pass(8);
+    expect([master.text('b'), keysKeptBy(master)]).toEqual(['kept', '2']);
   });
 
   test('in a cluster does not undo a restore', async () => {
