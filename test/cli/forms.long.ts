@@ -45,7 +45,7 @@ const KEPT =
   /port$|(pass|auth|token)-file$|^(daemonize|supervised|pidfile|syslog-enabled|oom-score-adj|logfile|aclfile|unixsocket(group)?|cluster-(enabled|databases)|tls-(cluster|replication)|io-threads|locale-collate|synchronous-group)$/;
 /** `respd cluster` rejects these, since its nodes cannot share them. */
 const NOT_FOR_CLUSTER =
-  /^(daemonize|unixsocket|pidfile|tls-.*|cluster-(enabled|port|config-file|announce-.*port))$/;
+  /^(daemonize|unixsocket|pidfile|tls-.*|cluster-(enabled|port|config-file|announce-.*port|bus-port-protected-mode))$/;
 const VALUES = {
   bind: '127.0.0.1 -::1',
   'client-output-buffer-limit': 'pubsub 1mb 1kb 5',

@@ -217,7 +217,9 @@ test("a plain server and respd run warn of the other one's data in a folder", as
   const port = await plain.awaitOutput(/port=(\d+).*Ready to accept/s);
   await opened.redis({ url: `redis://127.0.0.1:${port}` }).set('b', 1);
   expect(await plain.stop()).toContain('There is an append only file');
-  expect(await cli(cwd, '--dir d', 'GET a')).toMatch(/^respd: dump.rdb is newer.*\n1\n$/);
+  expect(await cli(cwd, '--dir d', 'GET a')).toMatch(
+    /^respd: dump.rdb is newer.*\nrespd: dump.rdb.unloaded keeps.*\n1\n$/,
+  );
 });
 
 test('respd cli finds a server with TLS and a password, from a redis.conf', async () => {
