@@ -1,21 +1,39 @@
 /**
- * IDMPAUTO's idempotent ID: a hash of a message's fields and values, independent of their order.
+ * IDMPAUTO's idempotent ID: a hash of a message's fields and values, independent of their order. It is
+ * Redis's, so that a retry is still recognized after a switch between the two servers.
  */
-import { createHash } from 'node:crypto';
+import { xxh128 } from '../../datastructs/hashing/xxh3.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import type { Args } from '../../resp/args.js';
 
-const NAME_BYTES = 16;
+const name = Buffer.alloc(16);
 
 /** @param first the argument with the first field */
 export function contentName(args: Args, first: number): string {
-  const fields = Array.from({ length: (args.count - first) / 2 }, (_, k) => first + 2 * k);
-  const compare = (a: number, b: number) => args.view(a).compare(args.view(b));
-  fields.sort((a, b) => compare(a, b) || compare(a + 1, b + 1));
-  const hash = createHash('sha256');
-  for (const i of fields)
-    hash
-      .update(`${args.len(i)},${args.len(i + 1)}:`)
-      .update(args.view(i))
-      .update(args.view(i + 1));
-  return hash.digest().toString('latin1', 0, NAME_BYTES);
+  let [lowSum, highSum, lowXor, highXor] = [0n, 0n, 0n, 0n];
+  for (let i = first; i < args.count; i += 2) {
+    const [low, high] = xxh128(pairAt(args, i));
+    lowSum += low;
+    highSum += high;
+    lowXor ^= low;
+    highXor ^= high;
+  }
+  name.writeBigUInt64LE(combined(lowSum, highXor), 0);
+  name.writeBigUInt64LE(combined(highSum, lowXor), 8);
+  return name.toString('latin1');
+}
+
+/** A field, its length in 8 bytes, and its value. */
+function pairAt(args: Args, i: number): Buffer {
+  const length = args.len(i);
+  const pair = Buffer.allocUnsafe(length + 8 + args.len(i + 1));
+  copyBytes(args.buf, args.off(i), length, pair, 0);
+  pair.writeUInt32LE(length, length);
+  pair.writeUInt32LE(0, length + 4);
+  copyBytes(args.buf, args.off(i + 1), args.len(i + 1), pair, length + 8);
+  return pair;
+}
+
+function combined(sum: bigint, xor: bigint): bigint {
+  return BigInt.asUintN(64, sum ^ ((xor << 1n) | (xor >> 63n)));
 }

@@ -1,6 +1,6 @@
 /**
- * The 64-bit XXH3 hash, with seed 0 and the default secret. The algorithm has a separate formula
- * for each range of input lengths.
+ * The XXH3 hashes of 64 and 128 bits, with seed 0 and the default secret. The algorithm has a separate
+ * formula for each range of input lengths.
  *
  * Source: https://github.com/Cyan4973/xxHash/blob/dev/doc/xxhash_spec.md
  */
@@ -32,12 +32,29 @@ const STRIPE_BYTES = 64;
 const BLOCK_BYTES = 1024;
 const FIRST_LANES = BigUint64Array.of(P32_3, P64_1, P64_2, P64_3, P64_4, P32_2, P64_5, P32_1);
 const SCALAR_BYTES = 16_384;
+/** For reversing the bytes of a word. */
+const WORD = new DataView(new ArrayBuffer(8));
 
 const kernels = new LazyKernels(() => startXxh3Kernels(SECRET_BYTES, FIRST_LANES), SCALAR_BYTES);
 
 export function xxh3(buf: Uint8Array, off = 0, len = buf.length): bigint {
   const kernel = len > 16 ? kernels.for(len) : undefined;
-  return kernel?.(buf, off, len) ?? scalarXxh3(buf.subarray(off, off + len));
+  return kernel?.hash(buf, off, len) ?? scalarXxh3(buf.subarray(off, off + len));
+}
+
+/** The low and the high half of a 128-bit hash. */
+export type Halves = [low: bigint, high: bigint];
+
+/** @param bytes at least 4 */
+export function xxh128(bytes: Uint8Array): Halves {
+  const { length } = bytes;
+  const input = viewOf(bytes);
+  if (length <= 8) return wideUpTo8(input, length);
+  if (length <= 16) return wideUpTo16(input, length);
+  if (length <= 240) return wideUpTo240(input, length);
+  const lanes = kernels.for(length)?.lanesOf(bytes) ?? lanesOf(input, length);
+  const size = BigInt(length);
+  return [merge(lanes, 11, size * P64_1), merge(lanes, 117, ~(size * P64_2))];
 }
 
 export function scalarXxh3(bytes: Uint8Array): bigint {
@@ -48,7 +65,9 @@ export function scalarXxh3(bytes: Uint8Array): bigint {
   if (length <= 8) return upTo8(input, length);
   if (length <= 16) return upTo16(input, length);
   if (length <= 128) return upTo128(input, length);
-  return length <= 240 ? upTo240(input, length) : inBlocks(input, length);
+  return length <= 240
+    ? upTo240(input, length)
+    : merge(lanesOf(input, length), 11, BigInt(length) * P64_1);
 }
 
 function upTo3(bytes: Uint8Array, length: number): bigint {
@@ -88,7 +107,49 @@ function upTo240(input: DataView, length: number): bigint {
   return avalanche(sum + mixAt(input, length - 16, 119));
 }
 
-function inBlocks(input: DataView, length: number): bigint {
+function wideUpTo8(input: DataView, length: number): Halves {
+  const ends =
+    (BigInt(input.getUint32(length - 4, true)) << 32n) | BigInt(input.getUint32(0, true));
+  const product = (ends ^ secret(16) ^ secret(24)) * (P64_1 + BigInt(4 * length));
+  const high = u64((product >> 64n) + (product << 1n));
+  let low = u64(product) ^ (high >> 3n);
+  low = u64((low ^ (low >> 35n)) * MIX_2);
+  return [low ^ (low >> 28n), avalanche(high)];
+}
+
+function wideUpTo16(input: DataView, length: number): Halves {
+  const last = input.getBigUint64(length - 8, true);
+  const product = (input.getBigUint64(0, true) ^ last ^ secret(32) ^ secret(40)) * P64_1;
+  const keyed = last ^ secret(48) ^ secret(56);
+  const high = u64((product >> 64n) + keyed + BigInt.asUintN(32, keyed) * (P32_2 - 1n));
+  WORD.setBigUint64(0, high, true);
+  const low = u64(product + (BigInt(length - 1) << 54n)) ^ WORD.getBigUint64(0);
+  const whole = low * P64_2;
+  return [avalanche(whole), avalanche((whole >> 64n) + high * P64_2)];
+}
+
+function wideUpTo240(input: DataView, length: number): Halves {
+  let low = BigInt(length) * P64_1;
+  let high = 0n;
+  const sumAt = (at: number) => input.getBigUint64(at, true) + input.getBigUint64(at + 8, true);
+  const add = (first: number, second: number, secretAt: number): void => {
+    low = u64((low + mixAt(input, first, secretAt)) ^ sumAt(second));
+    high = u64((high + mixAt(input, second, secretAt + 16)) ^ sumAt(first));
+  };
+  if (length <= 128) {
+    for (let at = 16 * ((length - 1) >> 5); at >= 0; at -= 16) add(at, length - at - 16, 2 * at);
+  } else {
+    for (let at = 0; at < 128; at += 32) add(at, at + 16, at);
+    [low, high] = [avalanche(low), avalanche(high)];
+    for (let at = 128; at + 32 <= length; at += 32) add(at, at + 16, at - 125);
+    add(length - 16, length - 32, 103);
+  }
+  const mixed = low * P64_1 + high * P64_4 + BigInt(length) * P64_2;
+  return [avalanche(low + high), u64(-avalanche(mixed))];
+}
+
+/** The accumulators after more than 240 bytes. */
+function lanesOf(input: DataView, length: number): BigUint64Array {
   const lanes = FIRST_LANES.slice();
   const sums = new Float64Array(2 * LANES);
   const lastStripe = length - STRIPE_BYTES;
@@ -104,8 +165,12 @@ function inBlocks(input: DataView, length: number): bigint {
       lanes[i] = isLast ? lane : (lane ^ (lane >> 47n) ^ secret(128 + 8 * i)) * P32_1;
     }
   }
-  let sum = BigInt(length) * P64_1;
-  for (let i = 0; i < LANES; i += 2) sum += mix(lanes[i]!, lanes[i + 1]!, 11 + 8 * i);
+  return lanes;
+}
+
+function merge(lanes: BigUint64Array, secretAt: number, start: bigint): bigint {
+  let sum = start;
+  for (let i = 0; i < LANES; i += 2) sum += mix(lanes[i]!, lanes[i + 1]!, secretAt + 8 * i);
   return avalanche(sum);
 }
 

@@ -21,10 +21,14 @@ const PIECE_BYTES = 16_384;
 const LAST_PIECE_BYTES = PIECE_BYTES + 64;
 const SHORT_BYTES = 240;
 
-/** Hashes more than 16 bytes. */
-type Hash = (buf: Uint8Array, off: number, len: number) => bigint;
+interface Hasher {
+  /** Hashes more than 16 bytes. */
+  hash(buf: Uint8Array, off: number, len: number): bigint;
+  /** The accumulators after more than 240 bytes. They are valid until the next call. */
+  lanesOf(bytes: Uint8Array): BigUint64Array;
+}
 
-export function startXxh3Kernels(secret: Uint8Array, lanes: BigUint64Array): Hash | undefined {
+export function startXxh3Kernels(secret: Uint8Array, lanes: BigUint64Array): Hasher | undefined {
   const program = new Program<Kernels>(() => embeddedFile('build/kernels/xxh3.txt'));
   const instance = program.start(PIECE_AT + LAST_PIECE_BYTES);
   if (instance === undefined) return undefined;
@@ -33,7 +37,7 @@ export function startXxh3Kernels(secret: Uint8Array, lanes: BigUint64Array): Has
   const firstLanes = Buffer.alloc(lanes.byteLength);
   for (const [i, lane] of lanes.entries()) firstLanes.writeBigUInt64LE(lane, 8 * i);
   memory.set(secret);
-  return (buf, off, len) => {
+  const hash: Hasher['hash'] = (buf, off, len) => {
     let at = off;
     let rest = len;
     memory.set(firstLanes, LANES_AT);
@@ -42,8 +46,16 @@ export function startXxh3Kernels(secret: Uint8Array, lanes: BigUint64Array): Has
       kernels.addBlocks(PIECE_AT, PIECE_BYTES);
     }
     copyBytes(buf, at, rest, memory, PIECE_AT);
-    const hash =
+    const signed =
       len <= SHORT_BYTES ? kernels.hashShort(PIECE_AT, len) : kernels.finish(PIECE_AT, rest, len);
-    return BigInt.asUintN(64, hash);
+    return BigInt.asUintN(64, signed);
+  };
+  const lastLanes = new BigUint64Array(buffer, LANES_AT, lanes.length);
+  return {
+    hash,
+    lanesOf(bytes) {
+      hash(bytes, 0, bytes.length);
+      return lastLanes;
+    },
   };
 }
