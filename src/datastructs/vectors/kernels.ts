@@ -5,6 +5,7 @@
  */
 
 import { popCount } from '../../text/pop-count.js';
+import type { Floats } from './rows.js';
 
 export type Kernel<Page> = (a: Page, i: number, b: Page, j: number, n: number) => number;
 
@@ -21,7 +22,7 @@ function sumOfLanes(): number {
 }
 
 /** The dot product in double precision. */
-export const exactDot: Kernel<Float32Array> = (a, i, b, j, n) => {
+export const exactDot: Kernel<Floats> = (a, i, b, j, n) => {
   let sum = 0;
   for (let k = 0; k < n; k++) sum += a[i + k] * b[j + k];
   return sum;
@@ -68,6 +69,21 @@ const squaredDistance: Kernel<Float32Array> = (a, i, b, j, n) => {
   return sum;
 };
 
+/** Sums a term of each pair of doubles in two registers of two lanes. */
+function overDoubles(term: (x: number, y: number) => number): Kernel<Float64Array> {
+  return (a, i, b, j, n) => {
+    const whole = n - (n % 4);
+    const lane = (first: number): number => {
+      let sum = 0;
+      for (let k = first; k < whole; k += 4) sum += term(a[i + k], b[j + k]);
+      return sum;
+    };
+    let sum = lane(0) + lane(2) + (lane(1) + lane(3));
+    for (let k = whole; k < n; k++) sum += term(a[i + k], b[j + k]);
+    return sum;
+  };
+}
+
 /** Exact for up to 2^16 elements. The loop is unrolled, and `| 0` avoids overflow checks. */
 const dotOfBytes: Kernel<Int8Array> = (a, i, b, j, n) => {
   const { imul } = Math;
@@ -87,4 +103,12 @@ const differingBits: Kernel<Int32Array> = (a, i, b, j, n) => {
   return sum;
 };
 
-export const TWINS = { roundedDot, dotOfFloats, squaredDistance, dotOfBytes, differingBits };
+export const TWINS = {
+  roundedDot,
+  dotOfFloats,
+  squaredDistance,
+  dotOfDoubles: overDoubles((x, y) => x * y),
+  squaresOfDoubles: overDoubles((x, y) => (x - y) * (x - y)),
+  dotOfBytes,
+  differingBits,
+};

@@ -1,7 +1,8 @@
 /** A table of numbers with fixed-width rows. It is stored in pages, so resizing copies little. */
 import { leaveToCollector } from '../memory/collector-release.js';
 
-export type Cells = Float32Array | Int32Array | Int8Array;
+export type Floats = Float32Array | Float64Array;
+export type Cells = Floats | Int32Array | Int8Array;
 
 export interface PageType<Page extends Cells> {
   new (length: number): Page;

@@ -11,7 +11,14 @@ import { MAX_BATCH } from './nearest.js';
 import type { Cells } from './rows.js';
 
 /** In the order of `Slab.kernels`. */
-export const SIMD_KERNELS = ['dotOfFloats', 'squaredDistance', 'dotOfBytes', 'differingBits'];
+export const SIMD_KERNELS = [
+  'dotOfFloats',
+  'squaredDistance',
+  'dotOfDoubles',
+  'squaresOfDoubles',
+  'dotOfBytes',
+  'differingBits',
+];
 
 type Compare = (query: number, n: number, list: number, count: number, out: number) => void;
 type Kernels = Record<string, Compare>;
@@ -35,6 +42,7 @@ export class Slab {
   private readonly kernels: Compare[];
   private readonly list: Int32Array;
   private readonly floats: Float32Array;
+  private readonly doubles: Float64Array;
   private readonly words: Int32Array;
   private readonly bytes: Int8Array;
 
@@ -44,6 +52,7 @@ export class Slab {
     this.results = new Float64Array(buffer, 0, MAX_BATCH);
     this.list = new Int32Array(buffer, LIST_ADDRESS, MAX_BATCH);
     this.floats = new Float32Array(buffer);
+    this.doubles = new Float64Array(buffer);
     this.words = new Int32Array(buffer);
     this.bytes = new Int8Array(buffer);
   }
@@ -57,6 +66,7 @@ export class Slab {
   write(address: number, cells: Cells): void {
     if (cells instanceof Int8Array) this.bytes.set(cells, address);
     else if (cells instanceof Float32Array) this.floats.set(cells, address >> 2);
+    else if (cells instanceof Float64Array) this.doubles.set(cells, address >> 3);
     else this.words.set(cells, address >> 2);
   }
 

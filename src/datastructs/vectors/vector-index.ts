@@ -16,7 +16,7 @@ import {
   type Neighbour,
   scan,
 } from './nearest.js';
-import { Rows } from './rows.js';
+import { type Floats, Rows } from './rows.js';
 import { VectorTable } from './vector-table.js';
 
 export type Metric = 'l2' | 'ip' | 'cosine';
@@ -24,6 +24,8 @@ export type Metric = 'l2' | 'ip' | 'cosine';
 export interface VectorIndexOptions {
   readonly dimensions: number;
   readonly metric: Metric;
+  /** Whether vectors and distances have 64 bits instead of 32. */
+  readonly isDouble?: boolean;
   /** The HNSW parameters. Without a graph, all searches are exact. */
   readonly graph?: { readonly m: number; readonly efConstruction: number };
 }
@@ -47,12 +49,15 @@ const DEFAULT_EF = 64;
 const SCAN_SIZE = 500;
 const SCAN_SIZE_PER_CANDIDATE = 8;
 
+const SINGLE = { type: Float32Array, dot: 'dotOfFloats', squares: 'squaredDistance' } as const;
+const DOUBLE = { type: Float64Array, dot: 'dotOfDoubles', squares: 'squaresOfDoubles' } as const;
+
 const PRESENT = 1;
 const WAITING = 2;
 
 export class VectorIndex {
   size = 0;
-  private readonly vectors: VectorTable<Float32Array>;
+  private readonly vectors: VectorTable<Floats>;
   private readonly flags = new Rows(Int8Array, 1);
   private readonly graph: Hnsw | undefined;
   /** IDs not yet inserted into the graph, without duplicates. Some may have been deleted since. */
@@ -61,14 +66,11 @@ export class VectorIndex {
   private changes = 0;
 
   constructor(private readonly options: VectorIndexOptions) {
-    const { dimensions, graph, metric } = options;
+    const { dimensions, graph, isDouble, metric } = options;
     const distance = (a: number, b: number) => this.measure(a, b);
     const distancesFrom = (a: number) => this.measurer(a);
-    this.vectors = new VectorTable<Float32Array>(
-      Float32Array,
-      dimensions,
-      metric === 'l2' ? 'squaredDistance' : 'dotOfFloats',
-    );
+    const { dot, squares, type } = isDouble ? DOUBLE : SINGLE;
+    this.vectors = new VectorTable<Floats>(type, dimensions, metric === 'l2' ? squares : dot);
     this.graph = graph && new Hnsw({ work: dimensions, distance, distancesFrom }, graph.m);
   }
 
@@ -82,13 +84,13 @@ export class VectorIndex {
   }
 
   /** Whether `id` already has exactly this vector. */
-  holds(id: number, vector: Float32Array): boolean {
+  holds(id: number, vector: Floats): boolean {
     const cells = this.prepare(vector);
     return this.has(id) && this.vectors.view(id).every((x, i) => x === cells[i]);
   }
 
   /** Stores a copy of the vector. */
-  set(id: number, vector: Float32Array): void {
+  set(id: number, vector: Floats): void {
     const cells = this.prepare(vector);
     this.delete(id);
     this.vectors.add(id, cells);
@@ -117,15 +119,15 @@ export class VectorIndex {
   }
 
   /**
-   * Returns the distance function for a query: squared L2, 1 - dot product or 1 - cosine, rounded
-   * to 32 bits. It gives Infinity instead of NaN, and for an ID without a vector.
+   * Returns the distance function for a query: squared L2, 1 - dot product or 1 - cosine, in the
+   * precision of the vectors. It gives Infinity instead of NaN, and for an ID without a vector.
    */
-  distanceFrom(query: Float32Array): DistanceTo {
+  distanceFrom(query: Floats): DistanceTo {
     return this.distanceFromCells(this.prepare(query));
   }
 
   /** Finds the `k` nearest neighbours, nearest first. The index may change between yields. */
-  *nearest(query: Float32Array, k: number, options: NearestOptions = {}): Work<Neighbour[]> {
+  *nearest(query: Floats, k: number, options: NearestOptions = {}): Work<Neighbour[]> {
     if (k < 1) return [];
     const cells = this.prepare(query);
     const ef = Math.max(k, options.ef ?? DEFAULT_EF);
@@ -140,10 +142,10 @@ export class VectorIndex {
    * Finds the vectors within `radius`, nearest first. The graph is searched for the `ef` nearest nodes outside
    * the range, which takes it through those inside. If they are too many, a scan takes over.
    */
-  *within(query: Float32Array, radius: number, options: RangeOptions = {}): Work<Neighbour[]> {
+  *within(query: Floats, radius: number, options: RangeOptions = {}): Work<Neighbour[]> {
     const cells = this.prepare(query);
     const distanceTo = this.distanceFromCells(cells);
-    const limit = Math.fround(radius);
+    const limit = this.rounded(radius);
     const ef = Math.max(DEFAULT_EF, options.ef ?? 0);
     if (options.exact || !this.prefersGraph(ef))
       return yield* this.scanAll(distanceTo, Infinity, limit);
@@ -189,7 +191,7 @@ export class VectorIndex {
   }
 
   /** @returns an empty array if the filter rejects so many nodes that a scan is better */
-  private *searchGraph(cells: Float32Array, ef: number, accepts?: Accepts): Work<Neighbour[]> {
+  private *searchGraph(cells: Floats, ef: number, accepts?: Accepts): Work<Neighbour[]> {
     const distanceTo = this.distanceFromCells(cells);
     const { changes } = this;
     const best = new Nearest(ef);
@@ -256,7 +258,7 @@ export class VectorIndex {
   }
 
   /** @returns a copy, normalized to length 1 for the cosine metric */
-  private prepare(vector: Float32Array): Float32Array {
+  private prepare(vector: Floats): Floats {
     const { dimensions, metric } = this.options;
     if (vector.length !== dimensions)
       throw new RangeError(`The vector has ${vector.length} dimensions, the index ${dimensions}`);
@@ -267,16 +269,16 @@ export class VectorIndex {
     return cells;
   }
 
-  private distanceFromCells(cells: Float32Array): DistanceTo {
+  private distanceFromCells(cells: Floats): DistanceTo {
     return (id) => (this.has(id) ? this.measure(cells, id) : Infinity);
   }
 
   /** @param vector a prepared query, or an ID */
-  private measure(vector: Float32Array | number, id: number): number {
+  private measure(vector: Floats | number, id: number): number {
     return this.distanceOf(this.vectors.compare(vector, id));
   }
 
-  private measurer(vector: Float32Array | number): DistancesTo {
+  private measurer(vector: Floats | number): DistancesTo {
     return (ids, count, out) => {
       this.vectors.compareAll(vector, ids, count, out);
       for (let i = 0; i < count; i++) out[i] = this.distanceOf(out[i]);
@@ -285,7 +287,11 @@ export class VectorIndex {
 
   /** @param compared the result of the kernel */
   private distanceOf(compared: number): number {
-    const distance = this.options.metric === 'l2' ? compared : 1 - Math.fround(compared);
-    return Number.isNaN(distance) ? Infinity : Math.fround(distance);
+    const distance = this.options.metric === 'l2' ? compared : 1 - this.rounded(compared);
+    return Number.isNaN(distance) ? Infinity : this.rounded(distance);
+  }
+
+  private rounded(n: number): number {
+    return this.options.isDouble ? n : Math.fround(n);
   }
 }

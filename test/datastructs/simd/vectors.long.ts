@@ -8,12 +8,14 @@ import { seeded } from '../../support/seeded.js';
 test.each([
   ['dotOfFloats', Float32Array],
   ['squaredDistance', Float32Array],
+  ['dotOfDoubles', Float64Array],
+  ['squaresOfDoubles', Float64Array],
   ['dotOfBytes', Int8Array],
   ['differingBits', Int32Array],
 ] as const)('%s equals its twin, in small tables and across slabs', async (kernel, type) => {
   const size = fc.oneof(
     fc.tuple(fc.integer({ min: 1, max: 200 }), fc.constant(5)),
-    fc.constantFrom([386, 700], [65_536, 20]),
+    fc.constantFrom([386, 700], [262_144 / Math.max(4, type.BYTES_PER_ELEMENT), 20]),
   );
   const property = fc.property(
     size,
@@ -23,7 +25,7 @@ test.each([
       const random = seeded(seed);
       const width = kernel === 'differingBits' ? cells + (cells % 2) : cells;
       const cell = () =>
-        type === Float32Array ? (random(2 ** 24) / 2 ** 23 - 1) * scale : random(2 ** 32);
+        type.name.startsWith('Float') ? (random(2 ** 24) / 8e6 - 1) * scale : random(2 ** 32);
       const vector = () => new type(width).map(cell);
       const table = new VectorTable(type, width, kernel);
       const model = Array.from({ length: rows }, vector);

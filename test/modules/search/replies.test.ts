@@ -318,6 +318,20 @@ describeReplies('the query language', [
     ...anew(`SCHEMA v ${vector(type, 'IP')}`, `a v ${inBytes(numbers)}`),
     gives(`"*=>[KNN 1 @v $q AS d]" PARAMS 2 q ${inBytes(numbers)} DIALECT 2`, [{ d: -4 }]),
   ]),
+  // As 32-bit floats, these are all equal.
+  ...anew(
+    `SCHEMA v ${vector('FLOAT64')}`,
+    ...[3, 1, 2].map((n) => `k${n} v ${inBytes(Float64Array.of(1e9 + n, 0))}`),
+  ),
+  ...[
+    '"*=>[KNN 2 @v $q AS d]" SORTBY 2 @d ASC',
+    '"@v:[VECTOR_RANGE 5 $q]=>{$YIELD_DISTANCE_AS:d}" SORTBY 2 @d ASC',
+  ].map((query) =>
+    gives(`${query} PARAMS 2 q ${inBytes(Float64Array.of(1e9, 0))} DIALECT 2`, [
+      { d: 1 },
+      { d: 4 },
+    ]),
+  ),
   ...anew(
     `ON JSON SCHEMA $.t AS t TEXT $.g AS g TAG $.n[*] AS n NUMERIC $.v[*] AS v ${vector()}`,
     'hash t foo',

@@ -10,8 +10,10 @@
 const DOT = 0;
 const SQUARES = 1;
 const BYTES = 2;
+const DOUBLE_DOT = 3;
+const DOUBLE_SQUARES = 4;
 
-/** The loop that three kernels share. Inlining removes the tests of `kind`. */
+/** The loop that five kernels share. Inlining removes the tests of `kind`. */
 // biome-ignore lint/complexity/noStaticOnlyClass: TypeScript syntax allows @inline only on methods
 class Loop {
   /** The bytes of a row that one register holds. Bytes are widened to 16 bits. */
@@ -34,6 +36,8 @@ class Loop {
   static accumulate(kind: i32, sum: v128, x: v128, y: v128): v128 {
     if (kind === BYTES) return i32x4.add(sum, i32x4.dot_i16x8_s(y, x));
     if (kind === DOT) return f32x4.add(sum, f32x4.mul(x, y));
+    if (kind === DOUBLE_DOT) return f64x2.add(sum, f64x2.mul(x, y));
+    if (kind === DOUBLE_SQUARES) return f64x2.add(sum, f64x2.mul(f64x2.sub(x, y), f64x2.sub(x, y)));
     const difference = f32x4.sub(x, y);
     return f32x4.add(sum, f32x4.mul(difference, difference));
   }
@@ -47,6 +51,16 @@ class Loop {
       whole += i32x4.extract_lane(s, 2) + i32x4.extract_lane(s, 3);
       for (let i = at; i < end; i++) whole += i32(load<i8>(query + i)) * i32(load<i8>(row + i));
       return f64(whole);
+    }
+    if (kind >= DOUBLE_DOT) {
+      s = f64x2.add(s, t);
+      let total = f64x2.extract_lane(s, 0) + f64x2.extract_lane(s, 1);
+      for (let i = at; i < end; i += 8) {
+        const x = load<f64>(query + i);
+        const y = load<f64>(row + i);
+        total += kind === DOUBLE_DOT ? x * y : (x - y) * (x - y);
+      }
+      return total;
     }
     s = f32x4.add(s, t);
     let sum = f32x4.extract_lane(s, 0) + f32x4.extract_lane(s, 1);
@@ -120,6 +134,20 @@ export function dotOfFloats(query: usize, n: usize, list: usize, count: i32, out
 
 export function squaredDistance(query: usize, n: usize, list: usize, count: i32, out: usize): void {
   Loop.compareRows(SQUARES, query, 4 * n, list, count, out);
+}
+
+export function dotOfDoubles(query: usize, n: usize, list: usize, count: i32, out: usize): void {
+  Loop.compareRows(DOUBLE_DOT, query, 8 * n, list, count, out);
+}
+
+export function squaresOfDoubles(
+  query: usize,
+  n: usize,
+  list: usize,
+  count: i32,
+  out: usize,
+): void {
+  Loop.compareRows(DOUBLE_SQUARES, query, 8 * n, list, count, out);
 }
 
 export function dotOfBytes(query: usize, n: usize, list: usize, count: i32, out: usize): void {

@@ -1,8 +1,9 @@
 /**
  * A VECTOR field: maps documents to the ids of a `VectorIndex` (FLAT or HNSW). Vectors of every
- * TYPE are stored as 32-bit floats.
+ * TYPE but FLOAT64 are stored as 32-bit floats.
  */
 import type { Arena } from '../../../datastructs/memory/arena.js';
+import type { Floats } from '../../../datastructs/vectors/rows.js';
 import { VectorIndex } from '../../../datastructs/vectors/vector-index.js';
 import { checkLimit } from '../limits.js';
 import { DEFAULT_EF_RUNTIME, type FieldSpec, type VectorSpec } from '../schema.js';
@@ -12,12 +13,12 @@ import { Field } from './fields.js';
 
 const METRIC_NAMES = { L2: 'l2', IP: 'ip', COSINE: 'cosine' } as const;
 const WIDTHS = { FLOAT32: 4, FLOAT64: 8, BFLOAT16: 2, FLOAT16: 2, INT8: 1, UINT8: 1 };
-const READERS: Record<VectorSpec['type'], (bytes: ArrayBuffer) => Float32Array> = {
+const READERS: Record<VectorSpec['type'], (bytes: ArrayBuffer) => Floats> = {
   FLOAT32: (bytes) => new Float32Array(bytes),
-  FLOAT64: (bytes) => new Float32Array(new Float64Array(bytes)),
+  FLOAT64: (bytes) => new Float64Array(bytes),
   BFLOAT16: (bytes) =>
     new Float32Array(new Uint32Array(new Uint16Array(bytes)).map((n) => n << 16).buffer),
-  FLOAT16: (bytes) => new Float32Array(new Uint16Array(bytes)).map(halfFloat),
+  FLOAT16: (bytes) => new Float32Array(new Float16Array(bytes)),
   INT8: (bytes) => new Float32Array(new Int8Array(bytes)),
   UINT8: (bytes) => new Float32Array(new Uint8Array(bytes)),
 };
@@ -27,24 +28,16 @@ const EF_CONSTRUCTION_MAX = 1024;
 const MEASURED_MAX = 1000;
 const MEASURED_PART = 0.1;
 
-function halfFloat(bits: number): number {
-  const exponent = (bits >> 10) & 31;
-  if (exponent === 31) return Number.NaN;
-  const size = ((bits & 1023) + (exponent === 0 ? 0 : 1024)) * 2 ** (Math.max(exponent, 1) - 25);
-  return bits >> 15 ? -size : size;
-}
-
 export function blobBytes({ dimensions, type }: VectorSpec): number {
   return dimensions * WIDTHS[type];
 }
 
-export function isFiniteVector(vector: Float32Array): boolean {
-  let sum = 0;
-  for (let i = 0; i < vector.length; i++) sum += vector[i];
-  return Number.isFinite(sum);
+export function isFiniteVector(vector: Floats): boolean {
+  for (let i = 0; i < vector.length; i++) if (!Number.isFinite(vector[i])) return false;
+  return true;
 }
 
-export class VectorField extends Field<Float32Array[]> {
+export class VectorField extends Field<Floats[]> {
   readonly vectors: VectorIndex;
   /** The vector ids of each document, and the document of each vector id. */
   readonly ids: NumberColumn;
@@ -55,11 +48,12 @@ export class VectorField extends Field<Float32Array[]> {
   constructor(spec: FieldSpec, number: number, arena: Arena) {
     super(spec, number, arena);
     this.ids = new NumberColumn(arena);
-    const { algorithm, dimensions, metric, m, efConstruction } = spec.vector!;
+    const { algorithm, dimensions, metric, m, efConstruction, type } = spec.vector!;
     checkLimit('dimensions', dimensions);
     const graph = { m, efConstruction: Math.min(efConstruction, EF_CONSTRUCTION_MAX) };
     this.vectors = new VectorIndex({
       dimensions,
+      isDouble: type === 'FLOAT64',
       metric: METRIC_NAMES[metric],
       graph: algorithm === 'FLAT' ? undefined : graph,
     });
@@ -84,7 +78,7 @@ export class VectorField extends Field<Float32Array[]> {
   }
 
   /** @returns undefined if the blob has the wrong size */
-  fromBlob(blob: string): Float32Array | undefined {
+  fromBlob(blob: string): Floats | undefined {
     if (blob.length !== blobBytes(this.spec.vector!)) return undefined;
     const bytes = new ArrayBuffer(blob.length);
     Buffer.from(bytes).write(blob, 'latin1');
@@ -99,9 +93,11 @@ export class VectorField extends Field<Float32Array[]> {
     return ids.reduce((least, id) => Math.min(least, measure(id)), Infinity);
   }
 
-  private fromJson(value: unknown): Float32Array | undefined {
-    const fits = Array.isArray(value) && value.length === this.spec.vector!.dimensions;
-    return fits && value.every((n) => typeof n === 'number') ? new Float32Array(value) : undefined;
+  private fromJson(value: unknown): Floats | undefined {
+    const { dimensions, type } = this.spec.vector!;
+    const fits = Array.isArray(value) && value.length === dimensions;
+    if (!fits || !value.every((n) => typeof n === 'number')) return undefined;
+    return type === 'FLOAT64' ? new Float64Array(value) : new Float32Array(value);
   }
 
   parse(values: unknown[], isJson: boolean) {
@@ -113,7 +109,7 @@ export class VectorField extends Field<Float32Array[]> {
     });
   }
 
-  override store(doc: number, vectors: Float32Array[]): void {
+  override store(doc: number, vectors: Floats[]): void {
     const old = this.ids.all(doc);
     const ids: number[] = [];
     try {

@@ -1,4 +1,6 @@
 /** The syntax tree of a query. Field names are already resolved, and parameters substituted. */
+
+import type { Floats } from '../../../datastructs/vectors/rows.js';
 import type { Field, GeoField, NumericField, ShapeField, TagField } from '../indexing/fields.js';
 import type { VectorField } from '../indexing/vector-field.js';
 import type { Point, Shape } from '../shapes.js';
@@ -16,7 +18,7 @@ export type Pattern =
 
 export interface VectorClause {
   readonly field: VectorField;
-  readonly vector: Float32Array;
+  readonly vector: Floats;
   /** The name of the property that receives the distance. */
   name?: string;
   ef?: number;
