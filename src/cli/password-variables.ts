@@ -27,7 +27,7 @@ export function unusedPasswordWarning({ acl, mode }: Server): string | undefined
     ? `${password} is set, but respd does not read it, and this server has no password.`
     : `${options} contains a password, but this server has none.`;
   // The rules of a restricted default user override requirepass.
-  const cure = !acl.defaultUser.isUnlimited
+  const cure = !acl.defaultUser.isAdministrator
     ? "Give the default user a password in its ACL rules: replace 'nopass' with '>password'."
     : `Add ${optionFor(password)} to the server's command.`;
   return `WARNING: ${fact} ${cure}`;

@@ -1,7 +1,8 @@
 /** An unreadable file aborts startup with its path and the reason, never with a crash report. */
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
 import { ServerProcess } from '../support/server-process.js';
 
@@ -63,4 +64,13 @@ test.each<[string, Fault, string]>([
 ])('%s as a %s is only a warning, with %s', async (name, fault, options) => {
   const server = await begin(name, fault, options).ready();
   expect(linesAbout(server, name, fault)).toHaveLength(1);
+});
+
+test.runIf(process.platform === 'linux')("another user's data file names the cure", async () => {
+  const dir = realpathSync(opened.folder());
+  writeFileSync(join(dir, 'dump.rdb'), '', { mode: 0 });
+  const asUser = process.getuid() === 0 ? ['setpriv', '--bounding-set=-all'] : [];
+  const server = ServerProcess.other([...asUser, process.execPath, distFile('main.js')], dir);
+  expect(await server.ended).toMatchObject({ code: 1 });
+  expect(server.output).toContain(`chown -R ${process.getuid()} ${dir}`);
 });

@@ -746,8 +746,8 @@ export class Acl implements AclApi {
 const OVERRIDDEN =
   "requirepass is in force, although the line 'user default' has nopass. To need no password, delete both lines.";
 
-function isOpenToAll({ isOn, isUnlimited, needsNoPassword }: User): boolean {
-  return isOn && needsNoPassword && isUnlimited;
+function isOpenToAll({ isAdministrator, isOn, needsNoPassword }: User): boolean {
+  return isOn && needsNoPassword && isAdministrator;
 }
 
 /** @param password '' makes the user `nopass` */

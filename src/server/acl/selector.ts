@@ -61,7 +61,11 @@ export class Selector {
 
   /** Whether the selector allows everything. */
   get isUnlimited(): boolean {
-    if (!this.allKeys || !this.allChannels || this.databases !== undefined) return false;
+    return this.allChannels && this.allowsAllButChannels;
+  }
+
+  get allowsAllButChannels(): boolean {
+    if (!this.allKeys || this.databases !== undefined) return false;
     return this.allCommands || this.allowed.every((bit) => bit === 1);
   }
 

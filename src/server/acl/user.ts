@@ -70,6 +70,11 @@ export class User extends RuleSet implements AclUser {
     this.isUnlimited = this.allSelectors.some(({ isUnlimited }) => isUnlimited);
   }
 
+  /** Whether it has all commands and keys. Channels do not count, because it can grant itself those. */
+  get isAdministrator(): boolean {
+    return this.allSelectors.some(({ allowsAllButChannels }) => allowsAllButChannels);
+  }
+
   /** Whether a selector grants read access to this key, whatever its commands. */
   mayRead(key: Uint8Array, db: number): boolean {
     return this.allSelectors.some(

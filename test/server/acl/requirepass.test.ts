@@ -23,10 +23,13 @@ describe.each([
 ])('with %s', (_, source) => {
   test.each([
     [OPEN, '-NOAUTH', '+OK', false],
+    // Redis 6.0 has no channel rules, and saves this.
+    ['default on nopass ~* +@all', '-NOAUTH', '+OK', false],
     ['app on >other ~* +@all', '-NOAUTH', '+OK', false],
     ['default on >secret >other ~* &* +@all', '-NOAUTH', '+OK', false],
     ['default on >other ~* &* +@all', '-NOAUTH', '-WRONGPASS', true],
     ['default off nopass ~* &* +@all', '-NOAUTH', '-WRONGPASS', true],
+    ['default on nopass ~app:* &* +@all', '+PONG', '+OK', true],
     ['default on nopass +ping', '+PONG', '+OK', true],
   ])('of %j, PING gets %s and the login %s', async (user, ping, login, warns) => {
     const lines: string[] = [];
