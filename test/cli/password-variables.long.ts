@@ -42,7 +42,7 @@ test.each([
   [{ REDIS_PASSWORD_FILE: '/run/secrets/a' }, '', '--requirepass-file "$REDIS_PASSWORD_FILE"'],
   [{ REDIS_EXTRA_FLAGS: `--hz 5 --requirepass ${SECRET}` }, '', 'REDIS_EXTRA_FLAGS contains'],
   [WITH_PASSWORD, 'aclfile empty.acl', 'Add --requirepass'],
-  [WITH_PASSWORD, 'user default on nopass ~* +@all', 'in its ACL rules'],
+  [WITH_PASSWORD, 'user default on nopass ~* +@read', 'in its ACL rules'],
 ])('%j with the file %j causes one warning', async (env, file, text) => {
   expect(await warnings(env, file)).toEqual([expect.stringContaining(text)]);
 });

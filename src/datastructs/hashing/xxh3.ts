@@ -48,13 +48,15 @@ export type Halves = [low: bigint, high: bigint];
 /** @param bytes at least 4 */
 export function xxh128(bytes: Uint8Array): Halves {
   const { length } = bytes;
-  const input = viewOf(bytes);
-  if (length <= 8) return wideUpTo8(input, length);
-  if (length <= 16) return wideUpTo16(input, length);
-  if (length <= 240) return wideUpTo240(input, length);
-  const lanes = kernels.for(length)?.lanesOf(bytes) ?? lanesOf(input, length);
+  if (length <= 8) return wideUpTo8(viewOf(bytes), length);
+  if (length <= 16) return wideUpTo16(viewOf(bytes), length);
+  const lanes =
+    kernels.for(length)?.lanesOf(bytes) ??
+    (length <= 240 ? pairOf : lanesOf)(viewOf(bytes), length);
   const size = BigInt(length);
-  return [merge(lanes, 11, size * P64_1), merge(lanes, 117, ~(size * P64_2))];
+  if (length > 240) return [merge(lanes, 11, size * P64_1), merge(lanes, 117, ~(size * P64_2))];
+  const [low, high] = [lanes[0]!, lanes[1]!];
+  return [avalanche(low + high), u64(-avalanche(low * P64_1 + high * P64_4 + size * P64_2))];
 }
 
 export function scalarXxh3(bytes: Uint8Array): bigint {
@@ -128,7 +130,8 @@ function wideUpTo16(input: DataView, length: number): Halves {
   return [avalanche(whole), avalanche((whole >> 64n) + high * P64_2)];
 }
 
-function wideUpTo240(input: DataView, length: number): Halves {
+/** The two accumulators of the 128-bit hash of 17 to 240 bytes. */
+function pairOf(input: DataView, length: number): BigUint64Array {
   let low = BigInt(length) * P64_1;
   let high = 0n;
   const sumAt = (at: number) => input.getBigUint64(at, true) + input.getBigUint64(at + 8, true);
@@ -144,8 +147,7 @@ function wideUpTo240(input: DataView, length: number): Halves {
     for (let at = 128; at + 32 <= length; at += 32) add(at, at + 16, at - 125);
     add(length - 16, length - 32, 103);
   }
-  const mixed = low * P64_1 + high * P64_4 + BigInt(length) * P64_2;
-  return [avalanche(low + high), u64(-avalanche(mixed))];
+  return BigUint64Array.of(low, high);
 }
 
 /** The accumulators after more than 240 bytes. */

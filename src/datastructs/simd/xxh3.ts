@@ -10,6 +10,7 @@ import { Program } from './program.js';
 
 interface Kernels {
   hashShort(input: number, n: number): bigint;
+  addShortPairs(input: number, n: number): void;
   addBlocks(input: number, n: number): void;
   finish(input: number, n: number, length: number): bigint;
 }
@@ -24,7 +25,7 @@ const SHORT_BYTES = 240;
 interface Hasher {
   /** Hashes more than 16 bytes. */
   hash(buf: Uint8Array, off: number, len: number): bigint;
-  /** The accumulators after more than 240 bytes. They are valid until the next call. */
+  /** The accumulators of the 128-bit hash of more than 16 bytes. They are valid until the next call. */
   lanesOf(bytes: Uint8Array): BigUint64Array;
 }
 
@@ -54,7 +55,11 @@ export function startXxh3Kernels(secret: Uint8Array, lanes: BigUint64Array): Has
   return {
     hash,
     lanesOf(bytes) {
-      hash(bytes, 0, bytes.length);
+      if (bytes.length > SHORT_BYTES) hash(bytes, 0, bytes.length);
+      else {
+        memory.set(bytes, PIECE_AT);
+        kernels.addShortPairs(PIECE_AT, bytes.length);
+      }
       return lastLanes;
     },
   };

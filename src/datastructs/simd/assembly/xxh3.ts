@@ -1,5 +1,5 @@
 /**
- * The kernels of the 64-bit XXH3 hash, in AssemblyScript. The secret is at address 0, followed by the eight
+ * The kernels of the XXH3 hash, in AssemblyScript. The secret is at address 0, followed by the eight
  * lanes. Their scalar twins are in ../../hashing/xxh3.ts.
  */
 
@@ -24,6 +24,28 @@ export function hashShort(input: usize, n: usize): u64 {
   sum = avalanche(sum);
   for (let i: usize = 128; i + 16 <= n; i += 16) sum += mix(input + i, i - 125);
   return avalanche(sum + mix(last, 119));
+}
+
+/** Sets the first two lanes to the accumulators of the 128-bit hash of 17 to 240 bytes. */
+export function addShortPairs(input: usize, n: usize): void {
+  const last = input + n - 16;
+  store<u64>(LANES, u64(n) * P64_1);
+  store<u64>(LANES + 8, 0);
+  if (n <= 128) {
+    for (let i = isize(16 * ((n - 1) >> 5)); i >= 0; i -= 16) addPair(input + i, last - i, i * 2);
+    return;
+  }
+  for (let i: usize = 0; i < 128; i += 32) addPair(input + i, input + i + 16, i);
+  store<u64>(LANES, avalanche(load<u64>(LANES)));
+  store<u64>(LANES + 8, avalanche(load<u64>(LANES + 8)));
+  for (let i: usize = 128; i + 32 <= n; i += 32) addPair(input + i, input + i + 16, i - 125);
+  addPair(last, last - 16, 103);
+}
+
+function addPair(a: usize, b: usize, secret: usize): void {
+  store<u64>(LANES, (load<u64>(LANES) + mix(a, secret)) ^ (load<u64>(b) + load<u64>(b, 8)));
+  const high = load<u64>(LANES + 8) + mix(b, secret + 16);
+  store<u64>(LANES + 8, high ^ (load<u64>(a) + load<u64>(a, 8)));
 }
 
 /** Adds `n` bytes of whole blocks to the lanes. More input must follow. */
