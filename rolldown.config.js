@@ -82,7 +82,8 @@ const minifiedPackages = {
   name: 'minified-packages',
   generateBundle(_options, bundle) {
     for (const chunk of chunksOf(bundle).filter(({ moduleIds }) => moduleIds.some(packageOf))) {
-      const options = { compress: false, mangle: { keepNames: true } };
+      const keepNames = { class: true, function: true };
+      const options = { compress: { keepNames }, mangle: { keepNames } };
       chunk.code = minifySync(chunk.fileName, chunk.code, options).code;
       delete bundle[`${chunk.fileName}.map`];
     }

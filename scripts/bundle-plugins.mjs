@@ -26,11 +26,12 @@ const sources = new Map();
 
 const asName = (path) => path.replace(/\W+/g, '-').replace(/^-/, '');
 
-/** A package's script loses its comments and white space. Its license is in LICENSES.txt. */
+/** A package's script is minified. Its license is in LICENSES.txt. */
 function literalOf(reader, path) {
   const value = { embeddedFile, embeddedFolder }[reader](path);
   if (!/^node_modules\/.*\.js$/.test(path)) return JSON.stringify(value);
-  return JSON.stringify(minifySync(path, value, { compress: false, mangle: false }).code);
+  // Only a module's top-level names are private.
+  return JSON.stringify(minifySync(path, value, { module: /^export /m.test(value) }).code);
 }
 
 /**

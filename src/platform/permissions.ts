@@ -14,6 +14,6 @@ export function forbidsFsync(): boolean {
 export function expectNetworkAccess(): void {
   if (process.permission?.has('net') !== false || nodeFlags().includes('--permission-audit'))
     return;
-  const error = new Error("Node's permission model forbids it. Start Node.js with --allow-net");
-  throw Object.assign(error, { code: 'ERR_ACCESS_DENIED' });
+  const message = "Node's permission model forbids it. Start Node.js with --allow-net";
+  throw Object.assign(new Error(message), { code: 'ERR_ACCESS_DENIED' });
 }
