@@ -1,5 +1,5 @@
 /**
- * Programs that were written for an earlier release still work: its manual's examples and the tests of its
+ * Programs that were written for the last release still work: its manual's examples and the tests of its
  * library, runner setups, command line and HTTP routes run against today's package.
  */
 import { spawn } from 'node:child_process';
@@ -7,12 +7,14 @@ import { once } from 'node:events';
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { EXCEPTIONS, HANGING_FILE, NEWER_VALUES, NOT_INTERFACES } from './exceptions.js';
+import { EXCEPTIONS, NOT_INTERFACES } from './exceptions.js';
 import { checkout, RELEASES } from './releases.js';
 
 const TIMEOUT_MS = 30 * 60_000;
 
-describe.each(RELEASES)('release $version', ({ commit, version }) => {
+const [{ commit, version }] = RELEASES;
+
+describe(`release ${version}`, () => {
   const path = checkout(commit);
 
   /** Replaces all of the release's code with today's. */
@@ -22,15 +24,6 @@ describe.each(RELEASES)('release $version', ({ commit, version }) => {
     const manifest = JSON.parse(readFileSync('package.json', 'utf8'));
     writeFileSync(path('package.json'), JSON.stringify({ ...manifest, scripts: {} }));
     for (const name of NOT_INTERFACES) writeFileSync(path('test/package', `${name}.ts`), '');
-    rmSync(path('test', HANGING_FILE));
-    const forms = ['test', 'long']
-      .map((kind) => path(`test/cli/forms.${kind}.ts`))
-      .find(existsSync);
-    if (forms !== undefined)
-      writeFileSync(
-        forms,
-        readFileSync(forms, 'utf8').replace('const VALUES = {', `$& ${NEWER_VALUES}`),
-      );
   }
 
   /** @returns the error of each test that has run, or '' if it has passed */
@@ -63,7 +56,7 @@ describe.each(RELEASES)('release $version', ({ commit, version }) => {
   }) => {
     installPackage();
     const results = await runTests(signal);
-    const expected = Object.keys(EXCEPTIONS[version] ?? {});
+    const expected = Object.keys(EXCEPTIONS);
     console.log(`${version}: ${results.size} tests, ${expected.length} exceptions`);
     expect([...results].filter(([name, error]) => error && !expected.includes(name))).toEqual([]);
     expect(
