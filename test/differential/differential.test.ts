@@ -89,6 +89,8 @@ describeWithRedis('respd compared with redis-server', () => {
         port: 0,
         ...LIMITS,
         ...AS_A_PROCESS,
+        // As the peer. redis-8-commands.long.ts compares what differs, such as coordinates.
+        'redis-version': '7.2.6',
         debugArena: true,
         log,
       });
