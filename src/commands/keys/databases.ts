@@ -58,6 +58,7 @@ export const flushdb: CommandSpec = {
   reply: 'OK',
   run(call: Call) {
     flush(call, [call.db], call.db);
+    if (call.keyspace.databases.every(({ size }) => size === 0)) call.server.persistence.emptied();
   },
 };
 

@@ -70,6 +70,9 @@ export interface PersistenceApi {
   /** Called after CONFIG REWRITE, which stores the path of a `dir` that has been moved. */
   configRewritten(): void;
 
+  /** Called after a FLUSHDB that has left no key in any database. */
+  emptied(): void;
+
   /** Called after all keys were flushed; updates the RDB file if save points are configured. */
   flushed(): void;
 }

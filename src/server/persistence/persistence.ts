@@ -251,8 +251,12 @@ export class Persistence implements PersistenceApi {
     this.moduleKeep.flushed();
     // A FLUSHALL in the AOF is history, and the RDB file may have later data.
     if (this.isLoadingInPlace) return;
-    this.appendOnly.abandoned.flushed();
+    this.emptied();
     this.rdbSaves.flushed();
+  }
+
+  emptied(): void {
+    if (!this.isLoadingInPlace) this.appendOnly.abandoned.flushed();
   }
 
   configRewritten(): void {

@@ -219,6 +219,13 @@ describe('after CONFIG SET appendonly yes, a start with appendonly no', () => {
     expect([await live({ save: '' }), copies()]).toEqual(['abc', []]);
   });
 
+  test('loads it after tar has cut the times to whole seconds', async () => {
+    await live({}, ...SWITCH);
+    const seconds = Math.floor(fs.statSync(at('dump.rdb')).mtimeMs / 1000);
+    fs.utimesSync(at('dump.rdb'), seconds, seconds);
+    expect(await live()).toBe('ab');
+  });
+
   test('loads it after a chown', async () => {
     await live({}, ...SWITCH);
     await later();
@@ -242,11 +249,14 @@ describe('after CONFIG SET appendonly yes, a start with appendonly no', () => {
     expect([await live(), await keysIn('appendonlydir.unloaded')]).toEqual(['a', 'ab']);
   });
 
-  test('does not undo a FLUSHALL of a server that saves nothing', async () => {
-    const cache = { save: '' };
-    await live(cache, 'CONFIG SET appendonly yes', 'SET a 1');
-    expect([await live(cache, 'FLUSHALL'), await live(cache)]).toEqual(['a', '']);
-  });
+  test.each(['FLUSHALL', 'FLUSHDB'])(
+    'does not undo a %s of a server that saves nothing',
+    async (flush) => {
+      const cache = { save: '' };
+      await live(cache, 'CONFIG SET appendonly yes', 'SET a 1');
+      expect([await live(cache, flush), await live(cache)]).toEqual(['a', '']);
+    },
+  );
 
   test('loads the RDB file if the AOF was turned off again', async () => {
     await live({}, ...SWITCH, 'CONFIG SET appendonly no');

@@ -4,7 +4,7 @@
  *
  *     event, once `appendonly` has been changed      the record says
  *     the AOF is complete, or a save ends beside it  the RDB file is abandoned
- *     the AOF is turned off, or FLUSHALL follows     nothing
+ *     the AOF is turned off, or a flush follows      nothing
  *     a save has writes from after that              the AOF is abandoned
  *
  * The record is the file `<appendfilename>.abandoned` in the AOF's directory. It has the abandoned file's
@@ -70,7 +70,9 @@ export class AbandonedFile {
       text = readSmallFile(disk, this.path).toString();
     });
     const file = (['rdb', 'aof'] as const).find((kind) => text.startsWith(`1 ${kind} `));
-    const isUnchanged = text === (file === 'rdb' ? this.rdbRecord : this.aofRecord(manifest));
+    const present = file === 'rdb' ? this.rdbRecord : this.aofRecord(manifest);
+    // tar keeps only whole seconds.
+    const isUnchanged = [text, text.replace(/(?<=@\d+)\d{3}\b/g, '000')].includes(present);
     // Without an RDB file, the AOF is all that is left.
     if (file === undefined || (file === 'aof' && !ownFile.stamp)) {
       this.forget();
@@ -106,7 +108,7 @@ export class AbandonedFile {
     });
   }
 
-  /** After FLUSHALL, no start may bring the keys back from an AOF that is off. */
+  /** After a flush that leaves no key, no start may bring the keys back from an AOF that is off. */
   flushed(): void {
     if (this.switchedAt !== undefined && !this.parts.config.values.appendonly) this.forget();
   }
