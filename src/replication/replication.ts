@@ -431,7 +431,9 @@ export class Replication implements ReplicationApi, ServerPart {
 
   follow(master: MasterAddress, kind: MasterKind = this.orderedKind): void {
     if (kind !== 'same') this.guard.leftMaster(kind, this.isReplica);
-    if (this.lostData.hasYielded) this.guard.saveOwnWrites();
+    const { hasYielded, isBlank } = this.lostData;
+    if (hasYielded || (isBlank && !this.isReplica && kind === 'successor'))
+      this.guard.saveOwnWrites();
     this.lostData.end();
     this.member?.resign();
     this.parts.config.force('replicaof', master);

@@ -279,6 +279,27 @@ describe('a failover', () => {
     expect(keysKeptBy(servers[0])).toBe('1');
   });
 
+  test('replaces a master without persistence each time, also one that was a replica', async () => {
+    const { ask, leader, pass, restart, servers } = await underSentinels(false);
+    for (const value of ['first', 'second', 'third']) {
+      const master = leader();
+      await ask(master, `SET b ${value}`);
+      await restart(master);
+      await pass(45);
+      expect(servers.map((server) => server.text('b'))).toEqual([value, value, value]);
+    }
+  });
+
+  test('leaves the writes of a master that returns empty after it in its side file', async () => {
+    const { pass, restart, servers } = await underSentinels(false);
+    servers[0].dies(false);
+    await pass(15);
+    Object.assign(servers[0].directives, SAVES);
+    await restart(servers[0]);
+    await pass(25);
+    expect([servers[0].text('b'), keysKeptBy(servers[0])]).toEqual(['kept', '1']);
+  });
+
   /** @returns once its first base file has failed */
   async function loseAof({ ask, pass }, server: WholeServer) {
     server.disk.onOperation = (path) => {

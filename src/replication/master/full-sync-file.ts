@@ -4,7 +4,8 @@
  * the save can share the file, provided that the stream since the cut is being retained for another
  * replica.
  *
- * A file that lacks data, or is not in the configured format, never replaces dump.rdb. It
+ * A file that lacks data, or is not in the configured format, never becomes dump.rdb (see also
+ * ../sync-file.ts). It
  * keeps its temporary name, and is unlinked once the transfers have opened it.
  */
 import { join } from 'node:path';
@@ -17,6 +18,7 @@ import type { StreamPosition } from '../../server/api/replication/replication.js
 import type { RdbSaves } from '../../server/persistence/rdb/saves.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { ReplicationCounters } from '../counters.js';
+import { isPersistent, staysWithoutFile } from '../sync-file.js';
 import { FileTransfer } from './file-transfer.js';
 import type { SyncFormat } from './rdb-versions.js';
 import type { Replica } from './replica.js';
@@ -64,7 +66,8 @@ export class FullSyncFile {
         ? !format.isLossy && format.version !== RdbVersion.Valkey
         : Number(named) === format.version;
     const isNarrow = config.values['rdb-stream-backlen'] === 'narrow';
-    const isRdbFile = hasOwnVersion && format.isNarrow === isNarrow;
+    const isRdbFile =
+      hasOwnVersion && format.isNarrow === isNarrow && !staysWithoutFile(config, disk);
     const saving: Saving = { replicas: new Set(replicas), position, format, isRdbFile };
     const hasBegun = rdbSaves.saveForReplicas(format, isRdbFile, (path) => {
       this.saving = undefined;
@@ -115,10 +118,10 @@ export class FullSyncFile {
    */
   cron(): void {
     const { config, disk, log } = this.parts;
-    const { appendonly, dbfilename, dir, save } = config.values;
+    const { dbfilename, dir } = config.values;
     if (!config.values['rdb-del-sync-files']) this.isForReplicas = false;
     if (!this.isForReplicas || this.saving !== undefined || this.transfers.size > 0) return;
-    if (appendonly || save.length > 0) return;
+    if (isPersistent(config)) return;
     this.isForReplicas = false;
     log.notice('Removing the RDB file used to feed replicas in a persistence-less instance');
     disk.removeLater(join(dir, dbfilename), () => {});

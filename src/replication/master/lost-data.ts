@@ -41,7 +41,7 @@ const FILE_TIME_STEP_MS = 2000;
 
 const YIELDS = 'Writes are refused until a failover, for at most repl-timeout.';
 const IS_FOLLOWED =
-  'That replica will sync unless it is promoted. Its server log says where it has saved its data.';
+  'That replica will sync unless it is promoted. Its server log says whether it has saved its data.';
 const IS_REFUSED =
   'If you have restored it on purpose, set replica-refuse-empty-master to no on that ' +
   'replica until it has synced, and then set it back. Otherwise follow "Promoting the ' +

@@ -146,7 +146,7 @@ export class DataGuard {
     return replaced.reduce((sum, { size }) => sum + size, 0) > 2 * first.size;
   }
 
-  /** This server has yielded, and is about to follow a master that lacks its writes. */
+  /** This server has started empty as a master, and a failover has replaced it. Its successor lacks its writes. */
   saveOwnWrites(): void {
     if (followsAnyway(this.parts.config) && this.parts.hasKeys()) this.saveFirst();
   }

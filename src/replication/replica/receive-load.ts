@@ -29,6 +29,7 @@ import type { Clients } from '../../server/clients/clients.js';
 import type { LoadOutcome, LoadSource } from '../../server/persistence/loading/loading.js';
 import { openRdbFile } from '../../server/persistence/loading/rdb-source.js';
 import type { Persistence } from '../../server/persistence/persistence.js';
+import { isPersistent, staysWithoutFile } from '../sync-file.js';
 import type { DatabaseSize, DataGuard } from './data-guard.js';
 import { type ReceivedFile, SnapshotRefusal } from './receive-file.js';
 import { StreamedSnapshot, type StreamedSnapshotOptions } from './receive-stream.js';
@@ -147,7 +148,7 @@ export class Takeover {
 
   /** Installs the received file as `dbfilename`, and loads it. */
   async file(received: ReceivedFile): Promise<TakeoverEnd> {
-    const { persistence } = this.parts;
+    const { config, persistence } = this.parts;
     const { path } = received;
     await this.idle();
     // No await from here until the file is open: a save of the old data could replace it.
@@ -157,6 +158,8 @@ export class Takeover {
       received.drop();
       return refused;
     }
+    const isUnwanted =
+      config.values['rdb-del-sync-files'] || staysWithoutFile(config, persistence.rdbLoading.disk);
     const failure = received.install(persistence.ownFile);
     if (failure !== undefined) return this.refuse(failure);
     this.replacing();
@@ -167,7 +170,7 @@ export class Takeover {
     const base = aof.makeFirstBase(path);
     const source = openRdbFile(persistence.rdbLoading, path, { base, keepsExpired: true });
     const outcome = 'kind' in source ? source : await this.run(source);
-    this.removeIfUnwanted(path);
+    if (isUnwanted && !isPersistent(config)) this.remove(path);
     if (outcome?.kind !== 'loaded' || 'kind' in source) {
       return this.failed(outcome, 'disk', () => this.flush());
     }
@@ -349,11 +352,8 @@ export class Takeover {
     }
   }
 
-  /** With `rdb-del-sync-files` and persistence disabled, deletes the received RDB file. */
-  private removeIfUnwanted(path: string): void {
-    const { config, log, persistence } = this.parts;
-    const { appendonly, save, 'rdb-del-sync-files': isUnwanted } = config.values;
-    if (!isUnwanted || appendonly || save.length > 0) return;
+  private remove(path: string): void {
+    const { log, persistence } = this.parts;
     log.notice(
       'Removing the RDB file obtained from the master. This replica has persistence disabled',
     );

@@ -273,6 +273,21 @@ describe('a replica without capa eof (disk-based sync)', () => {
     await until(() => readdirSync(folder).length === 0);
   });
 
+  test.each([
+    ['auto', []],
+    ['no', ['dump.rdb']],
+  ])(
+    'without persistence and with replica-refuse-empty-master %s, leaves %j',
+    async (guard, names) => {
+      const settings = `rdb-del-sync-files no replica-refuse-empty-master ${guard}`;
+      expect(await rig.ask(rig.connect(), `CONFIG SET ${settings}`)).toBe('+OK\r\n');
+      const old = rig.connect();
+      old.send('SYNC\r\n');
+      await until(() => receivesFile(old));
+      await expect.poll(() => readdirSync(folder)).toEqual(names);
+    },
+  );
+
   test('shares the RDB file that is being written for another replica', async () => {
     rig.workers.startsStuck = true;
     const first = await follow();

@@ -197,8 +197,19 @@ test('a corrupt RDB payload leaves no partial dataset', async () => {
   expect(master.last.received).toMatch(/PSYNC\r\n\$1\r\n\?/);
 });
 
-test('the received RDB file becomes dump.rdb, unless rdb-del-sync-files is on', async () => {
+test('without persistence, the received RDB file is deleted, unless it has replaced one', async () => {
   await start();
+  await send(dataOf('first'));
+  expect(readdirSync(dir)).toEqual([]);
+  await rig.ask(client, 'SAVE', 'REPLICAOF other 1');
+  await master.shakeHands();
+  const data = dataOf('second');
+  await send(data);
+  expect(readFileSync(join(dir, 'dump.rdb')).equals(data)).toBe(true);
+});
+
+test('the received RDB file becomes dump.rdb, unless rdb-del-sync-files is on', async () => {
+  await start({ 'replica-refuse-empty-master': false });
   const data = dataOf('new');
   await send(data);
   expect(readFileSync(join(dir, 'dump.rdb')).equals(data)).toBe(true);
