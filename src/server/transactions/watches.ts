@@ -10,7 +10,6 @@
  * The keyspace is observed only while at least one key is watched.
  */
 
-import { ownBytes } from '../../datastructs/memory/own-bytes.js';
 import { SteadyMap } from '../../datastructs/steady-map.js';
 import type { Database } from '../../keyspace/database.js';
 import type { KeyspaceObserver } from '../../keyspace/events.js';
@@ -23,7 +22,7 @@ const WATCH_BYTES = 440;
 interface Watch {
   readonly client: ClientApi;
   readonly database: number;
-  readonly key: Buffer;
+  /** See `nameOf`. */
   readonly name: string;
   /** Whether the key had expired when it was watched and has not been deleted yet. */
   wasExpired: boolean;
@@ -48,9 +47,9 @@ export class Watches implements KeyspaceObserver {
       this.byClient.set(client, mine);
     }
     if (mine.has(name)) return;
-    const watch: Watch = { client, database: db.index, key: ownBytes(key), name, wasExpired };
+    const watch: Watch = { client, database: db.index, name, wasExpired };
     mine.set(name, watch);
-    this.keyBytes.set(client, (this.keyBytes.get(client) ?? 0) + key.length + name.length);
+    this.keyBytes.set(client, (this.keyBytes.get(client) ?? 0) + name.length);
     const others = this.byKey.get(name);
     if (others === undefined) this.byKey.set(name, new Set([watch]));
     else others.add(watch);
@@ -104,7 +103,8 @@ export class Watches implements KeyspaceObserver {
   keyChanged(db: Database, key: Uint8Array): void {
     if (this.byKey.size === 0) return;
     const watches = this.byKey.get(nameOf(db, key));
-    if (watches !== undefined) for (const watch of watches) this.touch(watch, find(db, watch.key));
+    if (watches !== undefined)
+      for (const watch of watches) this.touch(watch, db.find(key, 0, key.length, 0));
   }
 
   flushed(db: Database | undefined): void {
@@ -112,7 +112,7 @@ export class Watches implements KeyspaceObserver {
       for (const watch of watches) {
         if (db !== undefined && watch.database !== db.index) continue;
         const from = this.keyspace.databases[watch.database]!;
-        if (find(from, watch.key) === 0) continue;
+        if (find(from, watch) === 0) continue;
         if (watch.wasExpired) watch.wasExpired = false;
         else this.break(watch);
       }
@@ -139,8 +139,8 @@ export class Watches implements KeyspaceObserver {
 
   /** Handles SWAPDB. Swapping among missing and already expired keys is not a change. */
   private replaced(watch: Watch, from: Database, to: Database): void {
-    const before = find(from, watch.key);
-    const after = find(to, watch.key);
+    const before = find(from, watch);
+    const after = find(to, watch);
     if (before === 0 && after === 0) return;
     const isGone = after === 0 || this.isExpiredIn(to, after);
     if (watch.wasExpired || before === 0) {
@@ -157,7 +157,7 @@ export class Watches implements KeyspaceObserver {
 
   private isExpired(watch: Watch): boolean {
     const db = this.keyspace.databases[watch.database]!;
-    const e = find(db, watch.key);
+    const e = find(db, watch);
     return e !== 0 && this.isExpiredIn(db, e);
   }
 
@@ -171,6 +171,7 @@ function nameOf(db: Database, key: Uint8Array): string {
   return `${db.index}:${Buffer.from(buffer, byteOffset, length).toString('latin1')}`;
 }
 
-function find(db: Database, key: Buffer): number {
+function find(db: Database, { name }: Watch): number {
+  const key = Buffer.from(name.slice(name.indexOf(':') + 1), 'latin1');
   return db.find(key, 0, key.length, 0);
 }
