@@ -171,8 +171,9 @@ class DeploymentRun {
     const successor = leader.masterAmong(this.data);
     const { replication, runId } = successor.server;
     if (cause === 'forced' && !isHandover) this.isOverridden = true;
+    const isLossless = cause === 'coordinated' || isHandover;
     // The leader cannot know of a restart or demotion since the last INFO.
-    if (isHandover && runId === promoted!.runId && !replication.isReplica)
+    if (isLossless && runId === promoted!.runId && !replication.isReplica)
       this.checkWrites(successor);
   }
 
