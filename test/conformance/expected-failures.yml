@@ -246,6 +246,12 @@
       - Multiple slaves across IO threads
     unit/introspection:
       - IO threads client number
+
+- reason: It expects certain connections on certain I/O threads, which depends on when the harness's first one closes.
+  suite: 8.8
+  mode: sometimes
+  tests:
+    unit/introspection:
       - Clients are evenly distributed among io threads
 
 - reason: A FLUSHALL without ASYNC does not count in lazyfreed_objects.
