@@ -4,13 +4,15 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { EXCEPTIONS, NOT_INTERFACES } from './exceptions.js';
 import { checkout, RELEASES } from './releases.js';
 
 const TIMEOUT_MS = 30 * 60_000;
+/** `npm run test:long` installs these. */
+const LIBRARIES = 'test/libraries/node_modules';
 
 const [{ commit, version }] = RELEASES;
 
@@ -23,6 +25,7 @@ describe(`release ${version}`, () => {
     for (const name of ['dist', 'bin']) cpSync(name, path(name), { recursive: true });
     const manifest = JSON.parse(readFileSync('package.json', 'utf8'));
     writeFileSync(path('package.json'), JSON.stringify({ ...manifest, scripts: {} }));
+    symlinkSync(resolve(LIBRARIES), path(LIBRARIES));
     for (const name of NOT_INTERFACES) writeFileSync(path('test/package', `${name}.ts`), '');
   }
 
