@@ -81,7 +81,7 @@ export class HandlerRig {
     }
     applyEncodings(config, this.keyspace.limits);
     const blocking = { block: (_: Call, wait: KeyWait) => void this.waits.push(wait) };
-    const persistence = { flushed: () => {}, keepFilesBefore: () => undefined };
+    const persistence = { emptied() {}, flushed: () => {}, keepFilesBefore: () => undefined };
     const clock = { monotonicMs: this.now };
     const clusterCompatibility = { isOn: false };
     const server = {
