@@ -1,9 +1,7 @@
 /**
  * Compares ARGREP's regular expressions with Redis 8.8: seeded patterns, valid and malformed. The
- * generators avoid the differences that docs/arrays.md lists. A pattern that only RE2's syntax
- * allows is an extension, which test/commands/array/re2.test.ts covers.
+ * generators avoid the differences that docs/arrays.md lists.
  */
-import { RE2JS } from 're2js';
 import { describe, expect, it } from 'vitest';
 import { Opened } from '../support/opened.js';
 import { lacksSuccessors } from '../support/redis-8-valkey.js';
@@ -40,15 +38,6 @@ function pattern(random: Random, depth: number): string {
   return Array.from({ length: random.pick([1, 1, 2]) }, branch).join('|');
 }
 
-function isRe2(source: string): boolean {
-  try {
-    RE2JS.compile(source);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
 describe.skipIf(lacksSuccessors(['REDIS_8_SERVER']))('ARGREP compared with Redis 8.8', () => {
   const opened = new Opened();
 
@@ -65,14 +54,10 @@ describe.skipIf(lacksSuccessors(['REDIS_8_SERVER']))('ARGREP compared with Redis
       requests.push(['ARGREP', 'k', '-', '+', 'RE', source, random.pick(['OR', 'OR', 'NOCASE'])]);
     }
     const all = await sendToBoth(opened, requests);
-    const shared = all.filter(
-      ({ request, theirs }) => !(theirs.kind === 'error' && isRe2(request[5]!)),
-    );
-    expect(shared.length).toBeGreaterThan(0.9 * PATTERNS);
-    const compared = shared.filter(
+    const compared = all.filter(
       ({ ours }) => !(ours.kind === 'error' && /approximate/.test(ours.text)),
     );
-    expect(compared.length).toBeGreaterThan(0.98 * shared.length);
+    expect(compared.length).toBeGreaterThan(0.98 * all.length);
     expect(differences(compared)).toEqual([]);
   });
 });

@@ -7,11 +7,8 @@ import { ReplyError } from '../../resp/reply-error.js';
 
 /** One entry for each byte value: 1 if the byte is in the set. */
 export type ByteSet = Uint8Array;
-/**
- * Redis's assertions are named by their character: `^`, `$`, or the one after a backslash. The last
- * three exist only in RE2 syntax.
- */
-export type Assertion = '^' | '$' | '<' | '>' | 'b' | 'B' | 'lineStart' | 'lineEnd' | 'noWordEdge';
+/** Named by its character: `^`, `$`, or the one after a backslash. */
+export type Assertion = '^' | '$' | '<' | '>' | 'b' | 'B';
 
 export type Regex =
   | { readonly kind: 'byte'; readonly set: ByteSet }
@@ -22,10 +19,10 @@ export type Regex =
 const REPEAT_MAX = 255;
 const EMPTY: Regex = { kind: 'sequence', items: [] };
 const BACKREFERENCE = new ReplyError('ERR regular expression backreferences are not supported');
-export const APPROXIMATE = new ReplyError('ERR approximate matching in {} is not supported');
+const APPROXIMATE = new ReplyError('ERR approximate matching in {} is not supported');
 
 /** The POSIX classes, as pairs of a first and a last character. */
-export const CLASSES = new Map(
+const CLASSES = new Map(
   Object.entries({
     alnum: '09AZaz',
     alpha: 'AZaz',
@@ -42,7 +39,7 @@ export const CLASSES = new Map(
     xdigit: '09AFaf',
   }),
 );
-export const WORD_RANGES = '09AZ__az';
+const WORD_RANGES = '09AZ__az';
 const SHORTHANDS: Record<string, string> = { d: '09', s: '\t\r  ', w: WORD_RANGES };
 const CONTROLS: Record<string, string> = {
   a: '\x07',
@@ -55,11 +52,11 @@ const CONTROLS: Record<string, string> = {
 
 export const WORD_BYTES = byteSet(WORD_RANGES);
 
-export function invalid(reason: string): ReplyError {
+function invalid(reason: string): ReplyError {
   return new ReplyError(`ERR invalid regular expression: ${reason}`);
 }
 
-export function byteSet(ranges: string, nocase = false, isNegated = false): ByteSet {
+function byteSet(ranges: string, nocase = false, isNegated = false): ByteSet {
   const set = new Uint8Array(256);
   for (let i = 0; i < ranges.length; i += 2)
     set.fill(1, ranges.charCodeAt(i), ranges.charCodeAt(i + 1) + 1);
@@ -73,18 +70,18 @@ function oneOf(ranges: string, nocase = false, isNegated = false): Regex {
 }
 
 export class PosixParser {
-  protected at = 0;
-  protected depth = 0;
+  private at = 0;
+  private depth = 0;
   private groups = 0;
   private highestReference = -1;
   private isApproximate = false;
   /** The flag `n`: a dot does not match a newline. */
-  protected stopsAtNewline = false;
+  private stopsAtNewline = false;
 
   /** @param source latin1 */
   constructor(
-    protected readonly source: string,
-    protected nocase: boolean,
+    private readonly source: string,
+    private nocase: boolean,
   ) {}
 
   /** @throws ReplyError */
@@ -96,13 +93,13 @@ export class PosixParser {
     return regex;
   }
 
-  protected choice(): Regex {
+  private choice(): Regex {
     const items = [this.sequence()];
     while (this.take(/\|/y)) items.push(this.sequence());
     return items.length === 1 ? items[0]! : { kind: 'choice', items };
   }
 
-  protected sequence(): Regex {
+  private sequence(): Regex {
     const items: Regex[] = [];
     for (;;) {
       const c = this.source[this.at];
@@ -142,7 +139,7 @@ export class PosixParser {
     return [min, max];
   }
 
-  protected atom(): Regex {
+  private atom(): Regex {
     const c = this.source[this.at]!;
     // An operator without an operand repeats the empty string.
     if ('*+?{'.includes(c)) return EMPTY;
@@ -156,7 +153,7 @@ export class PosixParser {
   }
 
   /** `(…)`, `(?flags:…)`, or `(?flags)` or `(?#comment)` with the rest of the enclosing group. */
-  protected group(): Regex {
+  private group(): Regex {
     const { nocase, stopsAtNewline } = this;
     let isEnclosed = true;
     if (this.take(/\?/y)) {
@@ -178,7 +175,7 @@ export class PosixParser {
   }
 
   /** A backslash is an ordinary character here, and so is a `]` that comes first. */
-  protected bracket(): Regex {
+  private bracket(): Regex {
     const isNegated = this.take(/\^/y) !== null;
     let ranges = '';
     while (ranges === '' || !this.take(/\]/y)) ranges += this.bracketItem(ranges === '');
@@ -222,7 +219,7 @@ export class PosixParser {
   }
 
   /** Consumes the token if it comes next. @param token a sticky expression */
-  protected take(token: RegExp): RegExpExecArray | null {
+  private take(token: RegExp): RegExpExecArray | null {
     token.lastIndex = this.at;
     const match = token.exec(this.source);
     if (match) this.at = token.lastIndex;

@@ -6,9 +6,7 @@
 import type { ByteRange } from '../../datastructs/memory/byte-store.js';
 import type { Work } from '../../datastructs/work.js';
 import { ReplyError } from '../../resp/reply-error.js';
-import { Re2Parser } from './re2-parser.js';
 import {
-  APPROXIMATE,
   type Assertion,
   type ByteSet,
   PosixParser,
@@ -21,7 +19,6 @@ const SIZE_MAX = 2048;
 const NODES_MAX = 4 * SIZE_MAX;
 /** A match yields after visiting this many states. */
 const STEP_VISITS = 4096;
-const NEWLINE = 0x0a;
 const EMPTY = new ReplyError('ERR regular expression is empty');
 const TOO_LONG = new ReplyError(`ERR regular expression is too long, maximum is ${SIZE_MAX} bytes`);
 
@@ -47,23 +44,8 @@ export function regexTest(
 ): (value: ByteRange) => boolean | Work<boolean> {
   if (pattern.length === 0) throw EMPTY;
   if (pattern.length > SIZE_MAX) throw TOO_LONG;
-  const automaton = new Automaton(parseRegex(pattern.toString('latin1'), nocase));
+  const automaton = new Automaton(new PosixParser(pattern.toString('latin1'), nocase).parse());
   return (value) => automaton.finds(value);
-}
-
-/** Tries RE2's syntax only if Redis rejects the pattern. If both fail, the error is Redis's. */
-function parseRegex(source: string, nocase: boolean): Regex {
-  try {
-    return new PosixParser(source, nocase).parse();
-  } catch (error) {
-    // Redis accepts approximate matching, so such a pattern must not get another meaning.
-    if (!(error instanceof ReplyError) || error === APPROXIMATE) throw error;
-    try {
-      return new Re2Parser(source, nocase).parse();
-    } catch (second) {
-      throw second instanceof ReplyError ? error : second;
-    }
-  }
 }
 
 class Automaton {
@@ -196,12 +178,9 @@ function holds(assertion: Assertion, { buf, off, len }: ByteRange, at: number): 
   const isEnd = at === len;
   if (assertion === '^') return at === 0;
   if (assertion === '$') return isEnd;
-  if (assertion === 'lineStart') return at === 0 || buf[off + at - 1] === NEWLINE;
-  if (assertion === 'lineEnd') return isEnd || buf[off + at] === NEWLINE;
   const before = at === 0 ? 0 : WORD_BYTES[buf[off + at - 1]!]!;
   const after = isEnd ? 0 : WORD_BYTES[buf[off + at]!]!;
   if (assertion === '<') return before < after;
   if (assertion === '>') return before > after;
-  if (assertion === 'noWordEdge') return before === after;
   return (at === 0 || isEnd || before !== after) === (assertion === 'b');
 }
