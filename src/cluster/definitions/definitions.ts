@@ -331,7 +331,7 @@ export class Definitions implements DefinitionsApi {
       return;
     }
     if (!areEntries(shardRequest?.entries)) throw UNDECODABLE_REQUEST;
-    const { before, clusterId = ledger.clusterId, entries } = shardRequest;
+    const { before, clusterId, entries } = shardRequest;
     if (!Array.isArray(before) || !isToken(clusterId)) throw UNDECODABLE_REQUEST;
     // In a cluster that is still forming, the nodes derive different IDs.
     if (ledger.isEmpty) ledger.join(clusterId);

@@ -16,7 +16,7 @@ export interface Entry {
   readonly version: number;
   /** '' for a tombstone. */
   readonly digest: string;
-  /** The version that created it, which tells apart definitions with the same name. Missing before respd 0.5.0. */
+  /** The version that created it, which tells apart definitions with the same name. An old nodes.conf lacks it. */
   readonly created?: number | undefined;
   /** If it expires: the IDs of the shards for which a client has created it. */
   readonly shards?: readonly string[] | undefined;

@@ -35,7 +35,7 @@ class Partner {
   /** The node's bus link and role at the start of the last exchange. */
   link: object | undefined = undefined;
   wasMaster = false;
-  /** As of its last message. Empty for a node before respd 0.5.0. */
+  /** As of its last message. */
   clusterId: string | undefined = undefined;
   triedMs = 0;
   problem: string | undefined = undefined;
@@ -202,7 +202,7 @@ export class Exchanges {
     const { ledger, store, view } = this.parts;
     if (!theirs.isMaster || !view.myself.isMaster) return ledger.entries();
     const known = byName(theirs.entries);
-    const mayJoin = !this.isOwnCluster(theirs);
+    const mayJoin = theirs.clusterId !== ledger.clusterId;
     return ledger.entries().map((entry) => {
       const { digest, name } = entry;
       const other = known.get(name);
@@ -211,27 +211,20 @@ export class Exchanges {
     });
   }
 
-  /** A node before respd 0.5.0 names no cluster. It belongs to this one if it has slots here, or is its master. */
-  private isOwnCluster({ clusterId, nodeId }: Summary): boolean {
-    const { ledger, view } = this.parts;
-    if (clusterId !== undefined) return clusterId === ledger.clusterId;
-    return nodeId === view.myself.master?.id || (view.nodes.get(nodeId)?.isVoter ?? false);
-  }
-
   private take(summary: Summary): void {
     const { ledger, view } = this.parts;
     const sender = view.nodes.get(summary.nodeId);
     if (!summary.isMaster || sender === undefined) return;
-    const { clusterId = '', entries } = summary;
+    const { clusterId, entries } = summary;
     this.partnerOf(sender).clusterId = clusterId;
     const idOf = (node: ClusterNode) =>
       node === view.myself ? ledger.clusterId : this.partnerOf(node).clusterId;
     const both = { mine: ledger.entries(), theirs: entries };
-    if (clusterId !== '' && mustJoin(this.parts, sender, both, idOf)) {
+    if (mustJoin(this.parts, sender, both, idOf)) {
       ledger.join(clusterId);
       this.broadcast('all');
     }
-    if (!this.isOwnCluster(summary)) return;
+    if (clusterId !== ledger.clusterId) return;
     if (view.myself.isMaster) this.merge(sender, entries);
     else if (sender === view.myself.master) {
       for (const entry of entries) ledger.mirror(entry);
@@ -292,7 +285,8 @@ export class Exchanges {
       return;
     }
     partner.problem = undefined;
-    const areCompared = outcome.isMaster && view.myself.isMaster && this.isOwnCluster(outcome);
+    const areCompared =
+      outcome.isMaster && view.myself.isMaster && outcome.clusterId === ledger.clusterId;
     const entries = areCompared ? outcome.entries : [];
     const conflicts = entries.flatMap((theirs) => {
       const mine = ledger.entry(theirs.name);

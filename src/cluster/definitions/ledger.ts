@@ -36,8 +36,7 @@ interface Cause {
 }
 
 export interface Commit {
-  /** Missing before respd 0.5.0. */
-  readonly clusterId?: string;
+  readonly clusterId: string;
   /** The new versions. */
   readonly entries: readonly Entry[];
   /** The digests of those definitions before the change. */

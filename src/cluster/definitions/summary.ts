@@ -4,8 +4,8 @@ import { areEntries, type Entry, isToken } from './entry.js';
 
 export interface Summary {
   readonly nodeId: string;
-  /** The ID of the cluster that the versions belong to. Missing before respd 0.5.0. */
-  readonly clusterId?: string;
+  /** The ID of the cluster that the versions belong to. */
+  readonly clusterId: string;
   readonly isMaster: boolean;
   /** The replication offset. */
   readonly offset: number;
@@ -17,7 +17,7 @@ export function decodeSummary(message: unknown): Summary | undefined {
   const summary = decode(message) as Summary | undefined;
   const isValid =
     typeof summary?.nodeId === 'string' &&
-    isToken(summary.clusterId ?? '') &&
+    isToken(summary.clusterId) &&
     typeof summary.isMaster === 'boolean' &&
     typeof summary.offset === 'number' &&
     areEntries(summary.entries);

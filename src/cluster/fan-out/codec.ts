@@ -12,17 +12,12 @@
  * A reader ignores the fields of a record that it does not know, so a release may add optional ones. Any other
  * change to a message needs a new version. The reply to LOGIN is the highest version that a node reads. A request
  * has the highest version that both nodes know, and its reply has the same.
- *
- * Version 0 is V8's serialization, which respd 0.3 and 0.4 speak. It is used only with such a node.
  */
 import { isFloat64Array, isUint8Array } from 'node:util/types';
-import { deserialize, serialize } from 'node:v8';
 
 export const VERSION = 1;
-export const V8_VERSION = 0;
 
 const MAGIC = 0x52;
-const V8_MAGIC = 0xff;
 /** Above the depth of any JSON document or query tree, and below what the stack holds. */
 const MAX_DEPTH = 2000;
 /** From this length on, a native copy is faster than a loop. */
@@ -50,14 +45,13 @@ const Tag = {
 } as const;
 
 export function encode(value: unknown, version: number): Buffer {
-  return version === V8_VERSION ? serialize(value) : new Writer().message(value, version);
+  return new Writer().message(value, version);
 }
 
 /** @returns undefined if the message is damaged, or has a version that this node does not read */
 export function decode(message: unknown): unknown {
   if (!isUint8Array(message)) return undefined;
   try {
-    if (message[0] === V8_MAGIC) return deserialize(message);
     if (message[0] !== MAGIC || message[1] !== VERSION) return undefined;
     return new Reader(Buffer.from(message.buffer, message.byteOffset, message.length)).message();
   } catch {
@@ -67,7 +61,7 @@ export function decode(message: unknown): unknown {
 
 /** @param message one that `decode` has accepted */
 export function versionOf(message: Uint8Array): number {
-  return message[0] === V8_MAGIC ? V8_VERSION : message[1]!;
+  return message[1]!;
 }
 
 class Writer {

@@ -21,7 +21,7 @@ import { dialNode, loginOf, prefersTls, watchAddress } from '../dial-node.js';
 import type { ClusterParts } from '../parts.js';
 import type { BusLink, ClusterNode } from '../state/cluster-node.js';
 import type { ClusterView } from '../state/view.js';
-import { V8_VERSION, VERSION } from './codec.js';
+import { VERSION } from './codec.js';
 
 /** Further requests to a node wait for a connection. */
 const LINKS_PER_NODE = 16;
@@ -71,8 +71,8 @@ class PeerLink {
   /** Whether it has been idle. The other node may be closing it for that reason. */
   isReused = false;
   idleSinceMs = 0;
-  /** respd before 0.5.0 replies to LOGIN without a version. */
-  version = V8_VERSION;
+  /** The highest version of the codec that both nodes know. */
+  version = VERSION;
   readonly hasMoved: () => boolean;
   /** The node's bus link when this connection was opened. */
   readonly busLink: BusLink | undefined;

@@ -38,8 +38,6 @@ export class SlotExport extends Move {
   /** Callback of the pending `ask`. */
   private onAnswer: ((reply: Reply) => void) | undefined = undefined;
   private lastReply: Reply = null;
-  /** The argument of WAIT. A target since 0.9.0 gives 0, and decides itself (target-replicas.ts). */
-  private targetReplicas = 0;
   /** The search for a majority, while it lasts. */
   private probe: Proposal | undefined = undefined;
   private handover: Proposal | undefined = undefined;
@@ -65,8 +63,7 @@ export class SlotExport extends Move {
     const { propagation } = this.parts;
     const { name, source } = this.plan;
     const ranges = slotsText(this.slots);
-    this.ask(['CLUSTER', 'SYNCSLOTS', 'BEGIN', name, source.id, ranges], (replicas) => {
-      this.targetReplicas = Number(replicas);
+    this.ask(['CLUSTER', 'SYNCSLOTS', 'BEGIN', name, source.id, ranges], () => {
       propagation.feed(this.stream, true);
       this.enter('snapshotting');
       this.runSoon();
@@ -181,7 +178,8 @@ export class SlotExport extends Move {
    * Replicated data thus stays replicated.
    */
   private awaitTarget(then: () => void): void {
-    this.ask(['WAIT', String(this.targetReplicas), '0'], then);
+    // The target decides which replicas to wait for (target-replicas.ts).
+    this.ask(['WAIT', '0', '0'], then);
   }
 
   private grant(): void {

@@ -32,8 +32,8 @@ const YIELD_VALIDITY_MS = 5000;
 /** No file of the master can lack it. */
 const NO_WRITE = { changeOffset: 0, changeAgeMs: undefined };
 const UNPROTECTED =
-  "'replica-refuse-empty-master restarted' cannot protect this replica, because its master is not respd " +
-  '0.8.0 or later. If that master restarts empty, this replica loses its data too. Use the value auto ' +
+  "'replica-refuse-empty-master restarted' cannot protect this replica, because its master is not respd. " +
+  'If that master restarts empty, this replica loses its data too. Use the value auto ' +
   'while it has this master.';
 const LOST_DATA =
   'Refusing to sync with a master that has restarted without the data of this replica. If you ' +

@@ -13,19 +13,16 @@ const opened = new Opened();
 const nodes = new Nodes(opened);
 afterEach(() => void vi.restoreAllMocks());
 
-test.each([
-  ['OK', codec.V8_VERSION],
-  [codec.VERSION + 1, codec.VERSION],
-])('nodes that reply %s to LOGIN are spoken to in version %i', async (greeting, version) => {
+test('a node with a later codec is spoken to in this version', async () => {
   const { send } = RespClient.prototype;
   vi.spyOn(RespClient.prototype, 'send').mockImplementation(function (this, words, onReply) {
-    send.call(this, words, words[2] === 'LOGIN' ? () => onReply(greeting) : onReply);
+    send.call(this, words, words[2] === 'LOGIN' ? () => onReply(codec.VERSION + 1) : onReply);
   });
   const encode = vi.spyOn(codec, 'encode');
   const { masters, once } = await startIndexed(opened);
   expect(await once(masters[1], COUNT)).toBe(ALL);
   expect(await once(masters[2], 'FT.DROPINDEX idx DD')).toBe('+OK');
-  expect(new Set(encode.mock.calls.map((args) => args[1]))).toEqual(new Set([version]));
+  expect(new Set(encode.mock.calls.map((args) => args[1]))).toEqual(new Set([codec.VERSION]));
 });
 
 test.each([

@@ -5,7 +5,7 @@ import { JsonMatches, revived, storedNumber } from '../../../src/modules/search/
 
 const sent = (value) => decode(encode(value, VERSION));
 
-test('JSON matches have the field that respd 0.5.0 reads and writes', () => {
+test('JSON matches are sent as their text', () => {
   expect(sent(new JsonMatches('[7]'))).toEqual({ json: '[7]' });
   expect(revived({ json: '[7]' }).first).toBe(7);
 });

@@ -26,7 +26,6 @@ import { batchReply, CURSOR_BYTES, nextBatch } from '../execution/cursor.js';
 import type { ReplyTree } from '../execution/reply-tree.js';
 import type { Request } from '../execution/request.js';
 import type { Query } from '../query/tree.js';
-import { numberOf } from '../value.js';
 import type { Rounds, ShardedCommand } from './rounds.js';
 import { ifReachable, RowFeed } from './row-feed.js';
 import {
@@ -52,8 +51,8 @@ interface Start {
   readonly count: number;
   /** The MAXIDLE of the client's cursor. */
   readonly idleMs: number;
-  /** Whether the coordinator reads numbers with their stored text. 0.5.0 does not. */
-  readonly readsStoredNumbers?: true;
+  /** Without it, a shard of the previous release, 0.10.0, sends numbers without their stored text. */
+  readonly readsStoredNumbers: true;
 }
 
 type ShardRequest = Start | CursorRequest | { readonly step: 'nearest'; readonly queryId: string };
@@ -99,7 +98,6 @@ export class ShardedAggregate implements ShardedCommand<ShardRequest> {
     }
     if (shardRequest.step !== 'start') return yield* continueCursor(call, definition, shardRequest);
     const { count, idleMs, queryId } = shardRequest;
-    if (!shardRequest.readsStoredNumbers) command.pipeline.loadNumber = numberOf;
     // An earlier attempt may have left one.
     dropShardCursor(call, queryId);
     const { departures } = call.server.cluster!.fanOut;

@@ -59,8 +59,8 @@ interface Notes {
   readonly warnings: ReadonlySet<string>;
   /** The profile. Its name is part of the wire format. */
   readonly remark: RoundProfile | undefined;
-  /** `Request.hasChanges`. A shard before 0.5.0 does not send it. */
-  readonly hasChanges?: boolean;
+  /** `Request.hasChanges`. */
+  readonly hasChanges: boolean;
 }
 
 type Neighbour = readonly [key: string, distance: number];
@@ -89,7 +89,6 @@ export class Rounds<Own> {
   private neighbours: Map<string, Map<string, number>> | undefined = undefined;
   private readonly settings: Settings;
   private hasChanges = false;
-  private hasOldShard = false;
 
   constructor(
     private readonly request: Request,
@@ -123,9 +122,9 @@ export class Rounds<Own> {
     });
   }
 
-  /** Whether the command must use `askNearest`, which a shard before 0.5.0 cannot answer. */
+  /** Whether the command must use `askNearest`. */
   get hasStaleNeighbours(): boolean {
-    return this.neighbours !== undefined && this.hasChanges && !this.hasOldShard;
+    return this.neighbours !== undefined && this.hasChanges;
   }
 
   /** Asks each shard for its own k nearest. @returns the k nearest of all, nearest first */
@@ -170,8 +169,7 @@ export class Rounds<Own> {
     for (const warning of shards.warnings) budget.warnings.add(warning);
     return replies.map(({ items, nodeId }) => {
       const { hasChanges, remark: profile, warnings } = items[0] as Notes;
-      this.hasChanges ||= hasChanges === true;
-      this.hasOldShard ||= hasChanges === undefined;
+      this.hasChanges ||= hasChanges;
       for (const warning of warnings) budget.warnings.add(warning);
       if (profile) this.profiles.set(nodeId, [...(this.profiles.get(nodeId) ?? []), profile]);
       return { nodeId, items: items.slice(1) as Item[] };

@@ -107,11 +107,8 @@ export class ShardedSearch implements ShardedCommand<ShardRequest> {
     if (direction !== undefined)
       return (a, b) =>
         sortOrder(a.sortKey, b.sortKey, direction) || compareTieBreakers(a.key, b.key) * direction;
-    // A shard before 0.5.0 sends no distances.
     if (this.query.knn)
-      return (a, b) =>
-        (a.distance ?? Number.NaN) - (b.distance ?? Number.NaN) ||
-        ranks.get(a.key)! - ranks.get(b.key)!;
+      return (a, b) => a.distance! - b.distance! || ranks.get(a.key)! - ranks.get(b.key)!;
     return (a, b) => b.score - a.score || compareTieBreakers(a.key, b.key);
   }
 

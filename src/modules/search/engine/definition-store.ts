@@ -59,7 +59,7 @@ export class SearchDefinitions implements DefinitionStore {
     return this.digests.get(source)!.digest;
   }
 
-  /** @param isForDigest leaves out SKIPINITIALSCAN, which a node before 0.5.0 does not store */
+  /** @param isForDigest leaves out SKIPINITIALSCAN, as the digests in nodes.conf do */
   content(name: string, isForDigest = false): Uint8Array {
     const [kind, own] = parse(name);
     if (kind === 'alias') return bytes(this.aliased(own)!.name);

@@ -25,7 +25,7 @@ import { isTrue } from '../expression/functions.js';
 import { type Field, NumericField } from '../indexing/fields.js';
 import { jsonPathOf } from '../indexing/source.js';
 import { checkLimit } from '../limits.js';
-import { bytesOf, JsonMatches, plain, storedNumber, type Value } from '../value.js';
+import { bytesOf, JsonMatches, plain, storedNumber } from '../value.js';
 import { noSuchProperty, notLoaded, type Page, type Request, type Wanted } from './request.js';
 import type { Options, Tokens } from './tokens.js';
 
@@ -55,8 +55,6 @@ export class Pipeline {
   hasSort = false;
   /** Whether to read on after the page is full, to get an exact `total`. */
   countsAll = false;
-  /** Converts the NUMERIC fields of `LOAD *`. */
-  loadNumber: (text: string) => Value = storedNumber;
   /**
    * Counts the rows that reach the last SORTBY or LIMIT. Undefined if a later step drops or groups
    * rows.
@@ -221,7 +219,7 @@ export class Pipeline {
       if (!source.open(key)) return false;
       for (const [name, value] of wanted ? [] : source.whole()) {
         const isNumeric = typeof value === 'string' && index.field(name) instanceof NumericField;
-        row.set(name, isNumeric ? this.loadNumber(value) : value);
+        row.set(name, isNumeric ? storedNumber(value) : value);
       }
       let bytes = row.bytes;
       for (const { path, name } of wanted ?? []) {

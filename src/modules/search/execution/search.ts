@@ -29,8 +29,7 @@ export interface Result extends Pick<Hit, 'score' | 'sortKey' | 'distance'> {
   readonly payload: string | null;
   /** For EXPLAINSCORE. */
   readonly reasons: ReplyTree | undefined;
-  /** Null only from a 0.3.0 shard, for a key that was deleted during the query. */
-  readonly content: Map<string, Value> | null | undefined;
+  readonly content: Map<string, Value> | undefined;
 }
 
 interface Results {
