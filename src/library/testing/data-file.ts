@@ -86,7 +86,7 @@ export class DataFile implements Iterable<FirstCommand> {
 
   private *lines(): Generator<Buffer> {
     const splitter = new LineSplitter();
-    for (const chunk of plainChunks(() => this.chunks())) yield* splitter.push(chunk);
+    for (const chunk of plainChunks(this.chunks())) yield* splitter.push(chunk);
     yield splitter.take();
   }
 

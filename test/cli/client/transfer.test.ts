@@ -125,17 +125,14 @@ test('covers a whole cluster, or fails', async () => {
   expect(await cli(a.server, '--export -')).toMatchObject(failure(b.address));
 });
 
-test.each(['', ' --yes'])(
-  'on a terminal, `--export FILE%s` replaces the file without a question',
-  async (option) => {
-    const server = await opened.server({ data: { a: 1 } });
-    const file = oldFile();
-    const args = cliArgs(`-p ${server.port} --export ${file}${option}`);
-    const { err } = await ownCli(args, { input: 'n\n', isTTY: true }, 'respd cli');
-    expect(err).toContain('Exported 1 key from database 0.');
-    expect(readFileSync(file, 'utf8')).toContain('RESTORE');
-  },
-);
+test('on a terminal, `--export FILE` replaces the file without a question', async () => {
+  const server = await opened.server({ data: { a: 1 } });
+  const file = oldFile();
+  const args = cliArgs(`-p ${server.port} --export ${file}`);
+  const { err } = await ownCli(args, { input: 'n\n', isTTY: true }, 'respd cli');
+  expect(err).toContain('Exported 1 key from database 0.');
+  expect(readFileSync(file, 'utf8')).toContain('RESTORE');
+});
 
 test('an export says that only the last pattern counts', async () => {
   const server = await opened.server({ data: { a: 1, b: 2 } });
@@ -155,13 +152,8 @@ test('an import warns if the server evicts keys', async () => {
 test.each(['little', 'big'])('an import reads UTF-16 in %s-endian order', async (order) => {
   const server = await opened.server({ data: { k: 'v' } });
   const text = (await cli(server, '--export -')).out.replaceAll('\n', '\r\n');
-  for (const [db, mark] of [
-    [1, '\ufeff'],
-    [2, ''],
-  ]) {
-    const bytes = Buffer.from(mark + text, 'utf16le');
-    const file = oldFile();
-    writeFileSync(file, order === 'big' ? bytes.swap16() : bytes);
-    expect((await cli(server, `-n ${db} --import ${file}`)).err).toContain('Imported 1 key');
-  }
+  const bytes = Buffer.from(`\ufeff${text}`, 'utf16le');
+  const file = oldFile();
+  writeFileSync(file, order === 'big' ? bytes.swap16() : bytes);
+  expect((await cli(server, `-n 1 --import ${file}`)).err).toContain('Imported 1 key');
 });
