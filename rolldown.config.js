@@ -26,7 +26,7 @@ import {
   SOURCE_MAP_OPTIONS,
   sourceMaps,
 } from './scripts/source-maps.mjs';
-import { ID, sealed, standIns } from './scripts/upgrade-plugins.mjs';
+import { ID, sealed } from './scripts/upgrade-plugins.mjs';
 
 const isPackage = (id) => !/^[.\0]/.test(id) && !isAbsolute(id);
 /** The folder and the name of the package that a bundled or embedded file belongs to. */
@@ -184,7 +184,6 @@ const server = {
     asciiOnly,
     unindented,
     sealed,
-    standIns,
     cachedCode,
   ],
   output: {

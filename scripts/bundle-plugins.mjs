@@ -143,12 +143,7 @@ export function ownRegistry(inputs) {
         replaceInChunk(bundle, chunk, /\brequire\("\.\/([^"]+)"\)/g, (call, file) => {
           return file in bundle ? `$load${load(file)}` : call;
         });
-        replaceInChunk(
-          bundle,
-          chunk,
-          STUBBED_IMPORT,
-          (call, name) => `$load.builtin(${name}, () => ${call})`,
-        );
+        replaceInChunk(bundle, chunk, STUBBED_IMPORT, (_call, name) => `$load.builtin(${name})`);
         if (!chunk.code.startsWith('"use strict";\n')) this.error(`Not strict: ${chunk.fileName}`);
         if (!chunk.fileName.startsWith('embedded-') && /\bimport\(["'`]/.test(chunk.code))
           this.error(`Cached code can't import(): ${chunk.fileName}`);

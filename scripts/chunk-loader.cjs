@@ -50,16 +50,16 @@ function loadChunk(name, read) {
 /**
  * A copy of a module of Node.js, as it was when respd first needed it. A test that later stubs
  * `fs.writeSync`, say, then does not break its server. `getBuiltinModule` also evades `jest.mock`.
- * @template T @param {string} name @param {() => T} read
+ * @param {string} name
  */
-loadChunk.builtin = (name, read) => {
+loadChunk.builtin = (name) => {
   if (!modules.has(name)) {
-    const original = process.getBuiltinModule?.(name) ?? read();
+    const original = process.getBuiltinModule(name);
     // Descriptors, because some getters load further modules or print a warning.
     const exports = Object.defineProperties({}, Object.getOwnPropertyDescriptors(original));
     modules.set(name, { exports });
   }
-  return /** @type {T} */ (modules.get(name)?.exports);
+  return modules.get(name)?.exports;
 };
 
 loadChunk.codeCache = archive && openCache();
@@ -104,7 +104,7 @@ function functionOf(name, read) {
 
 function readArchive() {
   try {
-    const fs = process.getBuiltinModule?.('node:fs') ?? require('node:fs');
+    const fs = process.getBuiltinModule('node:fs');
     return fs.readFileSync(`${__dirname}/chunks-BUILD_ID.br`);
   } catch {
     // Another bundler has moved this code, and has put the chunks into its own output.

@@ -48,29 +48,3 @@ function archiveOf(chunks) {
   const params = { [constants.BROTLI_PARAM_QUALITY]: BROTLI_QUALITY };
   return brotliCompressSync(withId(`${JSON.stringify(ranges)}\n${all}`), { params });
 }
-
-const RESTART = 'respd has been upgraded under this server. Restart the server.';
-
-/** By chunk name. If its worker exits, a server saves by itself. Without kernels, it uses their scalar twins. */
-const STAND_INS = {
-  'embedded-build-workers-snapshot-cjs': `value = "console.error('${RESTART}'); process.exit(1);"`,
-  'datastructs-simd-bitmaps': 'startBitmapKernels = () => undefined',
-  'datastructs-simd-hyperloglog': 'startDenseKernels = () => undefined',
-  'datastructs-simd-lcs': 'startLcsKernels = () => undefined',
-  'datastructs-simd-rdb': 'startRdbKernels = () => undefined',
-  'package-node-zlib': 'value = require("node:zlib").crc32',
-};
-
-/**
- * A running 0.5.0 or 0.6.0 loads its chunks by names without an ID, and crashes if its first save finds none.
- * These files let it save after a package manager has replaced it with this package.
- */
-export const standIns = {
-  name: 'stand-ins',
-  generateBundle() {
-    for (const [name, assignment] of Object.entries(STAND_INS)) {
-      const source = `// For a running respd 0.5.0 or 0.6.0.\nmodule.exports = (_, exports) => { exports.${assignment}; };\n`;
-      this.emitFile({ type: 'asset', fileName: `${name}.cjs`, source });
-    }
-  },
-};

@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { ConfigError } from '../server/config/config-error.js';
 import { lineWords } from '../server/config/config-lines.js';
+import { shellText } from '../text/shell-text.js';
 
 type Advice = readonly (readonly [words: RegExp, text: string])[];
 
@@ -46,12 +47,6 @@ export function bestHint(error: ConfigError, args: readonly string[]): string | 
 export function verbHint(word: string): string | undefined {
   const text = adviceFor(word, VERBS);
   return text && `respd has no subcommand "${word}". ${text}`;
-}
-
-/** Joins words for a POSIX shell, with quotes where needed. */
-export function shellText(words: readonly string[]): string {
-  const quoted = (word: string) => `'${word.replaceAll("'", "'\\''")}'`;
-  return words.map((word) => (/^[\w.:/@%+,=-]+$/.test(word) ? word : quoted(word))).join(' ');
 }
 
 function adviceFor(word: string, advice: Advice): string | undefined {

@@ -1,15 +1,36 @@
-/** `createServer`: validates the options, starts a server in this process, and loads its data. */
+/**
+ * `createServer`: validates the options, starts a server in this process, and gives it its data by two rules.
+ *
+ * - A server that saves runs its seed only while its directory has no data. `reset` returns to the seed.
+ * - Any other runs its seed at each start, on top of the RDB file that it has loaded. `reset` returns to both.
+ */
+import { ConfigError } from '../server/config/config-error.js';
+import { DataFolder } from './data-folder.js';
 import type { ServerContext } from './embedded-boot.js';
 import { EmbeddedServer } from './embedded-server.js';
 import { keepAwake } from './keep-awake.js';
-import type { CreateServerOptions, StartOptions } from './own-options.js';
+import {
+  type CreateServerOptions,
+  hasFiles,
+  isOn,
+  type StartOptions,
+  writerOf,
+} from './own-options.js';
 import { prepare } from './preparation.js';
+import { isUnsaved, recordSeed, seedWarning } from './seed-record.js';
 import type { RespdServer } from './server-types.js';
 import type { DataCopy } from './testing/data-copy.js';
-import type { FirstCommands } from './testing/first-data.js';
-import { expectLoadedFiles, keepAsInitialData, keepsLoadedData } from './testing/loaded-data.js';
-import { type CommandFilter, seed } from './testing/seeding.js';
+import type { FirstCommand } from './testing/first-data.js';
+import { expectLoadedFiles, KEEPS_LOADED_DATA } from './testing/loaded-data.js';
+import { seed } from './testing/seeding.js';
 import { runsOnTemporaryServer, temporaryOptions } from './testing/temporary-server.js';
+
+export interface SeedRules {
+  /** Overrides when the seed runs. */
+  readonly dataFileRuns?: 'always' | 'once' | undefined;
+  /** Whether the seeded data is copied at the start, instead of being built again by the first `reset`. */
+  readonly copiesAtStart?: boolean;
+}
 
 /**
  * Starts a Redis-compatible server in this process, and resolves when it is ready for clients.
@@ -26,44 +47,77 @@ export function createServer(options: CreateServerOptions = {}): Promise<RespdSe
   return keepAwake(() => startServer(options));
 }
 
-/** @param only selects commands of the initial data */
 export async function startServer(
   options: CreateServerOptions,
-  context?: ServerContext,
-  only?: CommandFilter,
+  context: ServerContext = {},
+  { copiesAtStart, dataFileRuns }: SeedRules = {},
 ): Promise<EmbeddedServer> {
   const { commands, start } = await prepare('createServer', options);
+  const folder = new DataFolder(start);
+  expectUseOfDir(start, folder);
+  const saves = writerOf(start) !== undefined;
+  const isStored = hasFiles(start) && (folder.hasRdb || (saves && folder.hasAof));
+  const isSkipped = isStored && (dataFileRuns ?? (saves ? 'once' : 'always')) === 'once';
+  const seedAlone = async () => {
+    const copy = await copyOf(temporaryOptions(start), commands);
+    if (saves) recordSeed(folder.path, options.dataFile);
+    return copy;
+  };
+  // A mistake in the seed must not leave a directory that counts as seeded.
+  if (saves && !isStored && commands.isGiven) await copyOf(temporaryOptions(start), commands);
+
   const server = new EmbeddedServer(start, context);
   await server.boot();
-  const keepsLoaded = keepsLoadedData(server);
   try {
-    if (keepsLoaded) expectLoadedFiles(server, start);
+    expectLoadedFiles(server, start);
     server.begin();
-    await seed([server], commands, only);
-    if (keepsLoaded) keepAsInitialData(server);
+    await seed([server], commands, isSkipped ? isUnsaved : undefined);
+    if (saves && !isSkipped) recordSeed(folder.path, options.dataFile);
+    const { clock, config } = server.core;
+    const isCopied = copiesAtStart && commands.isGiven && !(saves && isStored);
+    if (isCopied || config.values[KEEPS_LOADED_DATA]) server.keepAsInitialData();
+    else if (isStored && !saves) {
+      const again = { ...temporaryOptions(start), dbfilename: start.dbfilename };
+      const startMs = clock.now();
+      server.initialData = lazily(() =>
+        fixtureCopy(folder, again, startMs, isSkipped ? [] : commands),
+      );
+    } else if (commands.isGiven) server.initialData = lazily(seedAlone);
+    if (!context.writesLog) {
+      warn(server.core.loading.warning, { code: 'RESPD_CHECK_DATA' });
+      if (saves && isSkipped)
+        warn(seedWarning(folder.path, options.dataFile), { code: 'RESPD_NOT_SEEDED' });
+    }
+    return server;
   } catch (error) {
     await server.destroy();
     throw error;
   }
-  // The copy is made by the first `reset`, because most servers with initial data never need it.
-  let initial: DataCopy | undefined;
-  if (commands.isGiven && !keepsLoaded)
-    server.initialData = async () =>
-      (initial ??= await keepAwake(() => copyOfInitialData(start, commands)));
-  if (!keepsLoaded) warnIfNothingIsSaved(options);
-  const { warning } = server.core.loading;
-  if (warning !== undefined && !context?.writesLog)
-    process.emitWarning(warning, { code: 'RESPD_CHECK_DATA' });
-  return server;
 }
 
-/** Runs the commands in a temporary server. */
-export async function copyOfInitialData(
-  options: StartOptions,
-  commands: FirstCommands,
-): Promise<DataCopy> {
-  const server = await startServer(temporaryOptions(options));
+function warn(message: string | undefined, options: { code: string }): void {
+  if (message !== undefined) process.emitWarning(message, options);
+}
+
+/** `dir` alone loads a fixture. Without one, the caller expects the data to be saved there. @throws ConfigError */
+function expectUseOfDir(options: CreateServerOptions, folder: DataFolder): void {
+  const { appendonly, dir, files, save } = options;
+  const isAlone = typeof dir === 'string' && (appendonly ?? save ?? files) === undefined;
+  if (!isAlone || isOn(options[KEEPS_LOADED_DATA])) return;
+  folder.expectNoOtherData(false);
+  if (folder.hasRdb) return;
+  throw new ConfigError('CONFLICT', `there is no ${folder.rdbPath}, and nothing would be saved`, {
+    directive: 'dir',
+    hint: 'Add appendonly: true to keep the data there, or appendonly: false to save nothing.',
+  });
+}
+
+/** Runs the commands in a temporary server, and returns its data. */
+async function copyOf(options: StartOptions, commands: Iterable<FirstCommand>): Promise<DataCopy> {
+  const server = new EmbeddedServer(options);
+  await server.boot();
   try {
+    server.begin();
     await seed([server], commands, runsOnTemporaryServer);
     return server.snapshot();
   } finally {
@@ -71,11 +125,19 @@ export async function copyOfInitialData(
   }
 }
 
-function warnIfNothingIsSaved({ appendonly, dir, files, save }: CreateServerOptions): void {
-  if (dir === undefined || (appendonly ?? save ?? files) !== undefined) return;
-  process.emitWarning(
-    `respd loads files from ${dir}, but saves nothing there. Add appendonly: true to keep the data across ` +
-      'restarts, or appendonly: false to turn off this warning.',
-    { code: 'RESPD_NOT_SAVED' },
-  );
+/** Loads a fixture again, at the time of the first start. Each key then gets the TTL that it had. */
+function fixtureCopy(
+  folder: DataFolder,
+  options: StartOptions,
+  startMs: number,
+  commands: Iterable<FirstCommand>,
+): Promise<DataCopy> {
+  if (!folder.hasRdb) throw new Error(`The first reset needs ${folder.rdbPath}, which is gone.`);
+  return copyOf({ ...options, dir: folder.path, clock: 'manual', startMs }, commands);
+}
+
+/** Most servers are never reset, and need no copy of their data. */
+function lazily(make: () => Promise<DataCopy>): () => Promise<DataCopy> {
+  let copy: DataCopy | undefined;
+  return async () => (copy ??= await keepAwake(make));
 }

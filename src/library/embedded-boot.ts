@@ -1,6 +1,5 @@
 /** Boots a server inside another program: with the library's defaults, clock, log and errors. */
 import { existsSync, mkdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { commandsOf } from '../app/mode.js';
 import { NO_SHELL, ProcessLauncher } from '../persistence/snapshot/process-launcher.js';
 import type { ErrorSink } from '../platform/guarded.js';
@@ -15,7 +14,6 @@ import { DateClock } from '../server/clock/date-clock.js';
 import { JumpingClock } from '../server/clock/jumping-clock.js';
 import type { Config } from '../server/config/config.js';
 import { ConfigError } from '../server/config/config-error.js';
-import type { FileGuard } from '../server/config/host.js';
 import { nodeFiles } from '../server/config/node-files.js';
 import { openLog, type ServerLog } from '../server/log/log.js';
 import type { Dial } from '../server/network/dial.js';
@@ -24,7 +22,6 @@ import { systemErrorText } from '../text/system-error.js';
 import { type BootHooks, boot, logOptionsOf, readSettings, type Settings } from './boot.js';
 import { LEVELS, logOfCaller } from './caller-log.js';
 import { ErrorGuard } from './error-guard.js';
-import { ForeignFiles } from './foreign-files.js';
 import { FORM_DEFAULTS, withDefaults } from './form-defaults.js';
 import { findInputFiles } from './input-files.js';
 import {
@@ -47,8 +44,6 @@ export interface ServerContext {
   /** Whether the server log goes to `logfile` or standard error, instead of the `log` option. */
   readonly writesLog?: boolean;
   readonly onWarning?: (message: string) => void;
-  /** Called after each save, with the path of the RDB file. An error is only logged. */
-  readonly onSaved?: (path: string) => void;
   /** Set for a node of a cluster or Sentinel deployment. */
   readonly node?: {
     /** The prefix of its log lines. */
@@ -93,9 +88,6 @@ export async function bootEmbedded(
     if (isOn(options[name]))
       log.warning(`${name} has no effect on a server inside another process.`);
   const loadsFiles = hasFiles(options);
-  const isGuarded = !loadsFiles && options.dir === undefined;
-  const foreignFiles = isGuarded ? new ForeignFiles(config, log) : undefined;
-  config.fileGuard = foreignFiles ?? saveObserver(config, log, context);
   const disk = guard.disk();
   const parts = {
     clock: clockOf(options, lastClock, keepsProcess, onError),
@@ -118,7 +110,6 @@ export async function bootEmbedded(
       hasToldSeed ||= isSeed;
       process.emitWarning(message, { code: 'RESPD_EMULATE' });
     },
-    onStopped: () => foreignFiles?.removeSubstitutes(),
   };
   if (!(await boot(settings, parts, hooks).catch((error) => rethrow(error, settings))))
     throw new LoadError(STOPPED, undefined);
@@ -133,20 +124,6 @@ function clockOf(
   if (clock === 'manual') return new ManualClock(last?.now() ?? startMs, onError);
   if (clock === 'date') return new DateClock(keepsProcess, onError);
   return new JumpingClock(keepsProcess, onError, (last as JumpingClock | undefined)?.aheadMs);
-}
-
-function saveObserver(config: Config, log: ServerLog, { onSaved }: ServerContext): FileGuard {
-  return {
-    beforeWrite() {},
-    afterSave() {
-      const path = join(config.values.dir, config.values.dbfilename);
-      try {
-        onSaved?.(path);
-      } catch (error) {
-        log.warning(`Can't record the save of ${path}: ${systemErrorText(error)}`);
-      }
-    },
-  };
 }
 
 function settingsOf(options: StartOptions): Settings {

@@ -23,8 +23,9 @@ import { type Addresses, addressesOf, urlHost } from './addresses.js';
 import { advance, periodOf } from './advance.js';
 import { countClients, isPeer } from './client-counts.js';
 import { bootEmbedded, type ServerContext } from './embedded-boot.js';
+import { ForeignFiles } from './foreign-files.js';
 import { keepAwake } from './keep-awake.js';
-import { hasFiles, PORTS, type StartOptions } from './own-options.js';
+import { hasFiles, PORTS, type StartOptions, writerOf } from './own-options.js';
 import { temporaryCertificateOf } from './preparation.js';
 import type {
   AdvanceOptions,
@@ -79,6 +80,8 @@ export class EmbeddedServer implements RespdServer {
   private readonly interception = new Interception();
   /** Set with `tls: true`. */
   private readonly certificate: TemporaryCertificate | undefined;
+  /** Set unless the server saves. */
+  private readonly foreignFiles: ForeignFiles | undefined;
   private isClosed = false;
   /** Whether the stopped server still stands for the files of a master or a group's member. Other replicas sync. */
   private holdsData = false;
@@ -92,6 +95,8 @@ export class EmbeddedServer implements RespdServer {
     private readonly context: ServerContext = {},
   ) {
     this.certificate = temporaryCertificateOf(options);
+    if (writerOf(options) === undefined)
+      this.foreignFiles = new ForeignFiles((kept, temporary) => this.warnOfWrite(kept, temporary));
     this.streamReaders = context.node?.streamReaders ?? new StreamReaders();
     summarizeAs(this, 'RespdServer', () => ({
       ...shownAddresses(this),
@@ -188,7 +193,8 @@ export class EmbeddedServer implements RespdServer {
         lastClock: isFirst ? undefined : this.clock,
         streamReaders: this.streamReaders,
       };
-      await bootEmbedded(this.options, this.context, lasting, {
+      const options = { ...this.options, ...this.foreignFiles?.directives };
+      await bootEmbedded(options, this.context, lasting, {
         onCreated: (...parts) => {
           created = parts;
         },
@@ -201,12 +207,22 @@ export class EmbeddedServer implements RespdServer {
           this.context.node?.onListening();
         },
       });
+      this.foreignFiles?.guard(this.core.config);
     } catch (error) {
       await Promise.all(created?.map((part) => part.stop()) ?? []);
       // After a failed first start, nobody calls `close`.
       if (isFirst) this.certificate?.release(this);
       throw error;
     }
+  }
+
+  private warnOfWrite(kept: string, temporary: string): void {
+    const fact = `${kept} stays as it is, and the server writes to ${temporary} until it closes.`;
+    const loadsFiles = hasFiles(this.options);
+    const message = loadsFiles ? `${fact} To update the fixture, set the option save.` : fact;
+    this.core.log.warning(message);
+    if (loadsFiles && !this.context.writesLog)
+      process.emitWarning(message, { code: 'RESPD_NOT_SAVED' });
   }
 
   private keepAddresses(): void {
@@ -245,11 +261,18 @@ export class EmbeddedServer implements RespdServer {
     return periodMs;
   }
 
+  /** Makes `reset` return to the present data. */
+  keepAsInitialData(): void {
+    const initial = this.snapshot();
+    this.initialData = async () => initial;
+  }
+
   async reset(): Promise<void> {
     if (this.context.node !== undefined) return this.context.node.reset();
     const initial = await this.initialData?.();
     await this.revive();
     await heldCommandsRun();
+    this.foreignFiles?.forgetSave();
     this.rewind(this.core.config.values['test-reset-rewinds-clock']);
     if (initial === undefined) clear(this.direct);
     else this.restore(initial);
@@ -458,6 +481,7 @@ export class EmbeddedServer implements RespdServer {
     }
     this.interception.held.stop();
     await Promise.all([this.web.stop(), this.core.stop()]);
+    if (this.isClosed || !hasFiles(this.options)) this.foreignFiles?.remove();
   }
 
   /** Runs `work` after the operations before it; at once if there are none. */

@@ -4,7 +4,12 @@ import { URL } from 'node:url';
 /** An undefined value stands for a variable that must not be set. */
 export type Variables = Readonly<Record<string, string | undefined>>;
 
-export type Address = { readonly host: string; readonly port: number } | { readonly path: string };
+export interface HostAndPort {
+  readonly host: string;
+  readonly port: number;
+}
+
+export type Address = HostAndPort | { readonly path: string };
 
 export const DEFAULT_PORT = 6379;
 

@@ -1,61 +1,94 @@
 /**
- * A server without a folder has not loaded the RDB file or AOF of the working directory, so it must
- * not replace them. If a client makes it save there, it uses a substitute name until it stops.
+ * A server that does not save must not replace the data files that it has found: they are a fixture, or
+ * belong to another program. If a client makes it write there, it uses temporary names in the same
+ * directory. An AOF gets one even beside only an RDB file, because a later start would prefer that AOF.
  */
 import { randomUUID } from 'node:crypto';
-import { rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { nodeDisk } from '../persistence/disk.js';
-import type { Log } from '../server/api/log.js';
 import type { Config } from '../server/config/config.js';
 import type { FileGuard } from '../server/config/host.js';
 
+type Directive = Parameters<FileGuard['beforeWrite']>[0];
+
 export class ForeignFiles implements FileGuard {
-  /** The modification time of the RDB file that this server has written. */
+  private config: Config = undefined!;
+  /** As configured at the first start. A client that sets another path has chosen it. */
+  private paths: Record<Directive, string> = undefined!;
+  /** The time of the RDB file that this server has written. */
   private savedMs = 0;
   private ownsAof = false;
-  private isDirChosen = false;
-  private readonly substitutes: string[] = [];
+  private readonly id = randomUUID();
+  private readonly temporary = new Map<Directive, string>();
 
-  constructor(
-    private readonly config: Config,
-    private readonly log: Log,
-  ) {
-    config.onChange(['dir'], () => {
-      this.isDirChosen = true;
-      return undefined;
-    });
+  /** @param onDiverted is called when a write first goes to a temporary file */
+  constructor(private readonly onDiverted: (kept: string, temporary: string) => void) {}
+
+  /** Called after each start, once the files are loaded. */
+  guard(config: Config): void {
+    this.config = config;
+    this.paths ??= {
+      dbfilename: this.pathOf('dbfilename'),
+      appenddirname: this.pathOf('appenddirname'),
+    };
+    config.fileGuard = this;
   }
 
-  beforeWrite(directive: 'dbfilename' | 'appenddirname'): void {
-    const { config } = this;
+  /** The directives with which a restart loads the temporary files. */
+  get directives(): Partial<Record<Directive, string>> {
+    const written = [...this.temporary].filter(([, path]) => existsSync(path));
+    return Object.fromEntries(written.map(([directive, path]) => [directive, basename(path)]));
+  }
+
+  beforeWrite(directive: Directive): void {
+    const { config, paths, temporary } = this;
     const isAof = directive === 'appenddirname';
-    if (this.isDirChosen || (isAof ? this.ownsAof : !config.isDefault(directive))) return;
-    this.ownsAof ||= isAof;
-    const { dir, [directive]: name } = config.values;
-    if ([0, this.savedMs].includes(changedMs(join(dir, name)))) return;
-    const substitute = `respd-${randomUUID()}-${name}`;
-    config.force(directive, substitute);
-    this.substitutes.push(join(dir, substitute));
-    this.log.warning(`${name} was not loaded, so it is kept. Using ${substitute} until shutdown.`);
+    if (this.pathOf(directive) !== paths[directive] || (isAof && this.ownsAof)) return;
+    const kept = this.foreignPath();
+    if (kept === undefined) {
+      this.ownsAof ||= isAof;
+      return;
+    }
+    config.force(directive, `respd-${this.id}-${config.values[directive]}`);
+    if (temporary.size === 0) {
+      process.on('exit', this.remove);
+      this.onDiverted(kept, config.values[directive]);
+    }
+    temporary.set(directive, this.pathOf(directive));
   }
 
   afterSave(): void {
-    const { dbfilename, dir } = this.config.values;
-    this.savedMs = changedMs(join(dir, dbfilename));
+    const path = this.paths.dbfilename;
+    if (this.pathOf('dbfilename') === path) this.savedMs = changedMs(path);
   }
 
-  removeSubstitutes(): void {
-    for (const path of this.substitutes) rmSync(path, { force: true, recursive: true });
+  /** Makes a restart load the original RDB file again. */
+  forgetSave(): void {
+    const path = this.temporary.get('dbfilename');
+    if (path !== undefined) rmSync(path, { force: true });
+  }
+
+  /** Deletes the temporary files. */
+  readonly remove = (): void => {
+    for (const path of this.temporary.values()) rmSync(path, { force: true, recursive: true });
+    this.temporary.clear();
+    process.off('exit', this.remove);
+  };
+
+  private foreignPath(): string | undefined {
+    const { appenddirname, dbfilename } = this.paths;
+    if (![0, this.savedMs].includes(changedMs(dbfilename))) return dbfilename;
+    return !this.ownsAof && existsSync(appenddirname) ? appenddirname : undefined;
+  }
+
+  private pathOf(directive: Directive): string {
+    const { values } = this.config;
+    return join(values.dir, values[directive]);
   }
 }
 
-/** 0 if there is no such file. */
+/** 0 if there is no such file, or it cannot be examined. A write then fails too, and reports why. */
 function changedMs(path: string): number {
-  try {
-    return nodeDisk.changedMs(path);
-  } catch {
-    // The write fails too, and reports why.
-    return 0;
-  }
+  return existsSync(path) ? nodeDisk.changedMs(path) : 0;
 }

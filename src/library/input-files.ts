@@ -4,7 +4,7 @@
  */
 import { existsSync, lstatSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { orNone } from '../platform/or-none.js';
+import { trySystem } from '../platform/try-system.js';
 import type { Settings } from './boot.js';
 
 const TLS_FILE = /^tls-.*-(file|dir)$/;
@@ -36,5 +36,5 @@ export function findInputFiles(
 
 /** A broken link, or a file in an unreadable directory, is not missing. */
 function isMissing(path: string): boolean {
-  return orNone(() => [lstatSync(path, { throwIfNoEntry: false })]).includes(undefined);
+  return trySystem(() => lstatSync(path, { throwIfNoEntry: false }) === undefined) ?? false;
 }

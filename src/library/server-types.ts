@@ -95,8 +95,7 @@ export interface RespdServer extends AsyncDisposable {
   restore(snapshot: Snapshot): void;
   /**
    * Starts recording the commands that clients send, except handshake commands such as AUTH, HELLO and INFO.
-   * An argument that is not valid UTF-8 is a Buffer that also has the methods of strings, unless the
-   * server has `test-record-as-text`.
+   * An argument that is not valid UTF-8 is a Buffer.
    * @returns an array that grows with each command, until `record` is called again
    */
   record(): string[][];

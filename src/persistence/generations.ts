@@ -12,7 +12,7 @@
  */
 import { lstatSync, mkdirSync, realpathSync, rmSync, statfsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { orNone } from '../platform/or-none.js';
+import { trySystem } from '../platform/try-system.js';
 import type { Disk } from './disk.js';
 import { copyFile, tryLink } from './file-copy.js';
 import { withoutOthers } from './new-file.js';
@@ -115,7 +115,7 @@ export class Generations {
 
   private hasRoomFor(files: readonly KeptFile[]): boolean {
     const bytes = files.reduce((sum, { path }) => sum + statSync(join(this.dir, path)).size, 0);
-    const [space] = orNone(() => [statfsSync(this.folder)]);
+    const space = trySystem(() => statfsSync(this.folder));
     return space === undefined || bytes <= COPIED_SHARE_MAX * space.bavail * space.bsize;
   }
 

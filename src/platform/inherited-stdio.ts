@@ -8,6 +8,7 @@
  */
 import { lstatSync, readdirSync, readlinkSync } from 'node:fs';
 import { IS_NODE } from './runtime.js';
+import { trySystem } from './try-system.js';
 
 const LAST_MARKED = 16;
 
@@ -49,19 +50,9 @@ export function needsInheritedFiles(args: readonly string[]): boolean {
 
 function openFiles(pid: number | 'self'): OpenFile[] {
   const folder = `/proc/${pid}/fd`;
-  return orNone(() => readdirSync(folder)).flatMap((fd) => {
+  return (trySystem(() => readdirSync(folder)) ?? []).flatMap((fd) => {
     const link = `${folder}/${fd}`;
-    return orNone(() => [
-      { fd: Number(fd), target: readlinkSync(link), mode: lstatSync(link).mode },
-    ]);
+    const read = () => ({ fd: Number(fd), target: readlinkSync(link), mode: lstatSync(link).mode });
+    return trySystem(read) ?? [];
   });
-}
-
-/** A process may belong to another user, and a descriptor may be closed at any time. */
-function orNone<Item>(read: () => Item[]): Item[] {
-  try {
-    return read();
-  } catch {
-    return [];
-  }
 }

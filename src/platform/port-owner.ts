@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
-import { orNone } from './or-none.js';
+import { trySystem } from './try-system.js';
 
 const QUERY_TIMEOUT_MS = 3000;
 const TCP_LISTEN = '0A';
@@ -19,7 +19,7 @@ interface Owner {
  */
 export function describePortOwner(port: number): string | undefined {
   const find = FINDERS[process.platform] ?? fromLsof;
-  const owners = orNone(() => find(port));
+  const owners = trySystem(() => find(port)) ?? [];
   const texts = owners.map(({ name, pid }) => `${name.replace(/\p{Cc}/gu, '?')} (pid ${pid})`);
   return [...new Set(texts)].join(' and ') || undefined;
 }
@@ -32,7 +32,8 @@ const FINDERS: Partial<Record<NodeJS.Platform, (port: number) => Owner[]>> = {
 function fromProc(port: number): Owner[] {
   const sockets = new Set<string>();
   for (const table of ['tcp', 'tcp6']) {
-    for (const line of orNone(() => readFileSync(`/proc/net/${table}`, 'latin1').split('\n'))) {
+    const text = trySystem(() => readFileSync(`/proc/net/${table}`, 'latin1')) ?? '';
+    for (const line of text.split('\n')) {
       const [, local = '', , state, , , , , , inode] = line.trim().split(/\s+/);
       if (state === TCP_LISTEN && Number.parseInt(local.slice(-4), 16) === port)
         sockets.add(`socket:[${inode}]`);
@@ -40,9 +41,9 @@ function fromProc(port: number): Owner[] {
   }
   if (sockets.size === 0) return [];
   const hasSocket = (pid: string): boolean =>
-    orNone(() => readdirSync(`/proc/${pid}/fd`))
-      .flatMap((fd) => orNone(() => [readlinkSync(`/proc/${pid}/fd/${fd}`)]))
-      .some((target) => sockets.has(target));
+    (trySystem(() => readdirSync(`/proc/${pid}/fd`)) ?? []).some((fd) =>
+      trySystem(() => sockets.has(readlinkSync(`/proc/${pid}/fd/${fd}`))),
+    );
   return readdirSync('/proc')
     .filter((entry) => /^\d+$/.test(entry) && hasSocket(entry))
     .map((pid) => ({ pid: Number(pid), name: programOf(pid) }));

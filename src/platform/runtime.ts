@@ -11,7 +11,7 @@ export function isPackagedApplication(): boolean {
   if (IS_DENO) return Deno?.build.standalone === true;
   if (IS_BUN) return /[/\\](\$bunfs|~BUN)[/\\]/.test(process.argv[1] ?? '');
   if (['electron', 'nw', 'pkg'].some((name) => name in process.versions)) return true;
-  return process.getBuiltinModule?.('node:sea')?.isSea() === true;
+  return process.getBuiltinModule('node:sea')?.isSea() === true;
 }
 
 /** Whether Node.js was started with --inspect or one of its variants. */

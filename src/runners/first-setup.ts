@@ -1,13 +1,12 @@
 /**
- * The setup file that the global setups add in front of a project's own. It watches for connections to other servers.
+ * The setup file that the global setups add in front of a project's own. It installs the connection guard.
  *
- * vitest builds a worker's environment from the options of several configurations, which can add a variable but not
- * remove one. So the replacements that vitest.ts has provided are applied here. They leave alone what the project's own
- * global setup has set.
+ * vitest builds a worker's environment from the `env` of several configurations, which can add a variable but not
+ * remove one. So the variables that vitest.ts has provided are set again here.
  */
-import { watchConnections } from '../library/remote/other-servers.js';
+import { setVariables } from '../library/environment.js';
+import { guardConnections } from '../library/remote/connection-guard.js';
 import { providedByVitest } from './vitest-context.js';
-import { applyReplacements } from './vitest-env.js';
 
-applyReplacements(providedByVitest().respdReplacements ?? [], process.env);
-watchConnections();
+setVariables(providedByVitest().respdVariables ?? {});
+guardConnections();

@@ -2,19 +2,20 @@
  * The server of a runner's global setup. In watch mode it outlives a run, and is replaced when a file of its initial
  * data has changed. vitest.ts is an ES module, and gets all its imports from this file of the CommonJS bundle.
  */
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type CreateServerOptions, hasFiles, writerOf } from '../library/own-options.js';
+import { beginRun, guardConnections } from '../library/remote/connection-guard.js';
 import type { Descriptor, Hosted } from '../library/remote/descriptor.js';
-import { watchMainProcess } from '../library/remote/other-servers.js';
 import { forgetWarnings } from '../library/remote/run-warnings.js';
 import { builtFile } from '../platform/built-file.js';
-import { orNone } from '../platform/or-none.js';
 import { startForRunner } from './start.js';
 
 export { setVariables } from '../library/environment.js';
 export { testVariables } from '../library/remote/descriptor.js';
-export { applyReplacements, changesOf, replacementsOf } from './vitest-env.js';
+
+// A runner imports all global setups before it calls any, and an import can connect.
+guardConnections();
 
 const KEPT =
   'A file of the initial data has changed. The server of respd/vitest keeps its data until you restart vitest, because ' +
@@ -32,7 +33,7 @@ export class GlobalServer {
   ) {}
 
   /**
-   * Called before each run. An error in a later run would end watch mode, so that run gets the address of the closed
+   * Called before each run. It sets the environment variables. An error in a later run would end watch mode, so that run gets the address of the closed
    * server instead, and its tests fail.
    * @throws the errors of `createServer`, in the first run
    */
@@ -51,7 +52,7 @@ export class GlobalServer {
         code: 'RESPD_RELOAD_FAILED',
       });
     }
-    watchMainProcess(this.descriptor);
+    beginRun(this.descriptor);
     return this.descriptor;
   }
 
@@ -61,7 +62,6 @@ export class GlobalServer {
     const version = filesVersionOf(this.options ?? {});
     if (version !== this.filesVersion) process.emitWarning(KEPT, { code: 'RESPD_RELOAD_FAILED' });
     this.filesVersion = version;
-    watchMainProcess(this.descriptor!);
   }
 
   endRun(): void {
@@ -96,10 +96,8 @@ function withPortsOf(
 function filesVersionOf(options: CreateServerOptions): string {
   const { dataFile, dbfilename = 'dump.rdb', dir = '.' } = options;
   const isFixture = hasFiles(options) && writerOf(options) === undefined;
-  const stats = [
-    ...orNone(() => [statSync(dataFile!)]),
-    ...orNone(() => (isFixture ? [statSync(join(dir, dbfilename))] : [])),
-  ];
+  const paths = [dataFile ?? '', isFixture ? join(String(dir), String(dbfilename)) : ''];
+  const stats = paths.filter(existsSync).map((path) => statSync(path));
   return stats.map(({ ctimeMs, size }) => `${ctimeMs} ${size}`).join();
 }
 

@@ -12,13 +12,12 @@ import { isTornDown, useServerForFile } from './jest-sandbox.js';
 const POLL_MS = 50;
 
 export default async function setup(): Promise<void> {
-  if (isTornDown === undefined) throw new Error('respd/jest/isolate needs Jest 29.5 or later.');
   const { close, descriptor } = await createSibling(currentDescriptor());
   useServerForFile(descriptor);
   const watch = watchSockets();
   // An `afterAll` of a setup file would run before those of the test file, which may still use their clients.
   const timer = setInterval(() => {
-    if (!isTornDown!()) return;
+    if (!isTornDown()) return;
     const sockets = watch.list();
     for (const socket of sockets) if (isConnectedTo(descriptor, socket)) abandon(socket);
     if (sockets.some(({ connecting }) => connecting)) return;

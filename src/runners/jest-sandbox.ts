@@ -4,15 +4,14 @@
  */
 import { runInThisContext } from 'node:vm';
 import { setVariables } from '../library/environment.js';
+import { useServer } from '../library/remote/connection-guard.js';
 import { type Descriptor, testVariables } from '../library/remote/descriptor.js';
-import { useServer } from '../library/remote/other-servers.js';
 
 /** Not a dependency: Jest's `require` provides it, also with `injectGlobals: false`. */
 const JEST_GLOBALS = '@jest/globals';
 
-/** Whether the test file has ended; undefined before Jest 29.5. */
-export const isTornDown: (() => boolean) | undefined =
-  require(JEST_GLOBALS).jest.isEnvironmentTornDown;
+/** Whether the test file has ended. */
+export const isTornDown: () => boolean = require(JEST_GLOBALS).jest.isEnvironmentTornDown;
 
 /** Sets the variables of a server for this test file, and for what it starts. */
 export function useServerForFile(descriptor: Descriptor): void {
@@ -23,7 +22,6 @@ export function useServerForFile(descriptor: Descriptor): void {
   const property = Object.getOwnPropertyDescriptor(real, 'env')!;
   const before = Object.fromEntries(Object.keys(variables).map((name) => [name, env[name]]));
   setVariables(variables, env);
-  if (isTornDown === undefined) return;
   // The next file and the global teardown must get the old values. Jest has no event for the end of
   // a file, so the first read after it restores them.
   const restore = () => {

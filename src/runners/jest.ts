@@ -6,7 +6,8 @@
  */
 import type { CreateServerOptions } from '../library/own-options.js';
 import { createSibling } from '../library/remote/connection.js';
-import { addFirstSetup, GlobalServer, setVariables, testVariables } from './global-server.js';
+import { beginRun } from '../library/remote/connection-guard.js';
+import { addFirstSetup, GlobalServer } from './global-server.js';
 
 /** The part of Jest's `ProjectConfig` that the setup uses. */
 interface ProjectConfig {
@@ -37,6 +38,6 @@ export default async function setup(
   const first = JSON.parse(json);
   for (let worker = 2; isPerWorker && worker <= maxWorkers; worker++)
     env[`RESPD_WORKER_${worker}`] ??= JSON.stringify((await createSibling(first)).descriptor);
-  setVariables(testVariables(first));
+  if (server === undefined) beginRun(first);
   addFirstSetup(setupFiles);
 }

@@ -1,6 +1,4 @@
-/** `respd/redirect`: a setup file that sends connections to localhost:6379 to the server of the runner's setup. */
-import { watchConnections } from '../library/remote/other-servers.js';
-import { redirectDefaultAddress } from '../library/remote/redirect.js';
+/** `respd/redirect`: the connection guard alone, for a process that loads no other setup of respd. */
+import { guardConnections } from '../library/remote/connection-guard.js';
 
-redirectDefaultAddress();
-watchConnections();
+guardConnections();

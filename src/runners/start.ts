@@ -7,7 +7,7 @@ import { type CreateServerOptions, expect, writerOf } from '../library/own-optio
 import type { Hosted } from '../library/remote/descriptor.js';
 import { startForTests } from '../library/remote/setup-test-server.js';
 
-export { useServer } from '../library/remote/other-servers.js';
+export { useServer } from '../library/remote/connection-guard.js';
 export { isolate, setupTestServer } from '../library/remote/setup-test-server.js';
 export { providedByVitest } from './vitest-context.js';
 

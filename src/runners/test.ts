@@ -1,15 +1,15 @@
 /** `respd/test`: handles to servers in other threads and processes. Importing it loads no server code. */
+import { guardConnections } from '../library/remote/connection-guard.js';
 import { clusterHandle, sentinelsHandle } from '../library/remote/deployment-handles.js';
-import { currentDescriptor } from '../library/remote/descriptor.js';
+import { currentDescriptor, descriptorOfSetup } from '../library/remote/descriptor.js';
 import { serverHandle } from '../library/remote/handle.js';
-import { watchConnections } from '../library/remote/other-servers.js';
 import type { TestCluster, TestSentinels, TestServer } from '../library/remote/types.js';
 import { SETUP_SERVER } from '../library/testing/moved-date.js';
 
 export { spawnCluster, spawnSentinels, spawnServer } from '../library/remote/spawn.js';
 export type { TestCluster, TestSentinels, TestServer };
 
-watchConnections();
+if (descriptorOfSetup() !== undefined) guardConnections();
 
 /** The server of `respd run`, `respd/vitest`, `respd/jest`, `respd/node-test` or `setupTestServer`. */
 export const server: TestServer = serverHandle(currentDescriptor, SETUP_SERVER);

@@ -48,9 +48,9 @@ export function respd(options: SharedServerOptions = {}): RespdPlugin {
       const { webUrl } = server as EmbeddedServer;
       if (webUrl) config.logger.info(`  respd's web UI is at ${webUrl}`);
     },
-    async closeBundle(this: { readonly environment?: { readonly name: string } }) {
-      // Vite 6 and later call this hook once per environment.
-      if (server === undefined || (this.environment?.name ?? 'client') !== 'client') return;
+    async closeBundle(this: { readonly environment: { readonly name: string } }) {
+      // Vite calls this hook once per environment.
+      if (server === undefined || this.environment.name !== 'client') return;
       const count = references.get(server)! - 1;
       references.set(server, count);
       if (count === 0) await server.close();

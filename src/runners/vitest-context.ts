@@ -1,12 +1,12 @@
 /** The values of vitest's `inject`. respd does not depend on vitest, so it cannot import that function. */
+import type { Variables } from '../library/environment.js';
 import type { CreateServerOptions } from '../library/own-options.js';
-import type { Replacement } from './vitest-env.js';
 
 export interface Provided {
   /** From the user's configuration. */
   readonly respd?: CreateServerOptions;
   /** From vitest.ts. */
-  readonly respdReplacements?: readonly Replacement[];
+  readonly respdVariables?: Variables;
 }
 
 /** @returns an empty object outside vitest's workers */

@@ -39,8 +39,9 @@ export class TlsConfigError extends Error {
   readonly code = 'BAD_TLS_CONFIG';
 }
 
-/** The data cannot be loaded, so the server cannot start. Its `name` is 'Error', so test its class or `code`. */
+/** The data cannot be loaded, so the server cannot start. */
 export class LoadError extends Error {
+  override readonly name = 'LoadError';
   readonly code = 'LOAD_FAILED';
   /** The final message for the server log. The details have already been logged. */
   readonly lastWords: string | undefined;

@@ -48,34 +48,19 @@ test.each([
   ['a.conf b.conf', 'not an option'],
   ['--maxmemory 1.5gb', 'Write: --maxmemory 1536mb'],
   ['--private', 'needs --dir'],
+  ['--data-file a --data-file-runs often', 'takes always or once'],
+  ['--data-file-runs once', 'needs --data-file'],
   ['--env URL', 'NAME=VALUE'],
 ])('%s is rejected', (line, message) => {
   expect(() => parse(line)).toThrow(message);
 });
 
-test.each([
-  ['--test-controls', true],
-  ['--test-controls --appendonly no', false],
-  ['--test-controls --appendonly no --save 60 1', true],
-  ['--appendonly no', true],
-  ['--appendonly yes --private', false],
-])('with %s, whether a folder is shared is %s', (line, isShared) => {
-  const plan = parse(`--dir d ${line}`);
-  expect([plan.isShared, plan.keepsData]).toEqual([isShared, undefined]);
-});
-
 test.skipIf(lacks({ isMet: process.platform === 'linux', needs: 'Linux' }))(
-  'a read-only folder is private, unless the server is meant to save',
+  'a read-only folder needs --private',
   () => {
     // Not even root may write there.
-    const isShared = (line: string) => parse(`--dir /proc/self ${line}`).isShared;
-    const lines = [
-      '--test-controls',
-      '--appendonly no',
-      '--test-controls --appendonly yes',
-      '--ui',
-    ];
-    expect(lines.map(isShared)).toEqual([false, false, true, true]);
+    expect(() => parse('--dir /proc/self --appendonly no')).toThrow('add --private');
+    expect(parse('--dir /proc/self --private').isShared).toBe(false);
   },
 );
 
@@ -91,8 +76,10 @@ test('a file for production gives what can apply, and a warning for the rest', (
   expect(plan.options).toEqual({ hz: '5' });
   expect(warnings.join()).toMatch(/Ignoring pidfile.*Ignoring appendonly, which needs --dir/);
   writeFileSync(file, 'dir /no/such/volume\nappendonly no');
-  expect(parseRunOptions([file, '--dir', 'd', '--save', ''])).toMatchObject({
-    plan: { options: { dir: 'd' } },
-    warnings: [expect.stringContaining('Nothing is saved in d')],
-  });
+  const saveOf = (...args) => parseRunOptions([file, '--dir', 'd', ...args]).plan.options.save;
+  expect([saveOf(), saveOf('--save', ''), saveOf('--private')]).toEqual([
+    '3600 1 300 100 60 10000',
+    '',
+    undefined,
+  ]);
 });

@@ -47,21 +47,19 @@ test('a changed data file causes a warning until RESET applies it', async () => 
   writeFileSync(join(cwd, 'seed'), 'SET a 2');
   expect(await cli(cwd, options, 'GET a')).toMatch(warned);
   await app.stop();
-  expect(await cli(cwd, `${options} --appendonly no`, 'GET a')).not.toContain('has changed');
+  expect(await cli(cwd, `${options} --data-file-runs once`, 'GET a')).toMatch(warned);
   expect(await cli(cwd, options, 'GET a', 'RESPD RESET')).toMatch(warned);
   expect(await cli(cwd, options, 'GET a')).toBe('2\n');
 });
 
-test('a data file that is added later causes a warning, unless it has no data', async () => {
+test('a data file that is added later causes one warning', async () => {
   const cwd = opened.folder();
   writeFileSync(join(cwd, 'seed'), 'SET a 1');
-  writeFileSync(join(cwd, 'settings'), 'CONFIG SET hz 7');
   expect(await cli(cwd, '--dir d', 'SET own 0')).toBe('OK\n');
-  expect(await cli(cwd, '--dir d --data-file settings', 'GET own')).toBe('0\n');
-  expect(await cli(cwd, '--dir d --data-file seed', 'GET own', 'RESPD RESET')).toMatch(
-    /^respd: seed is skipped, because .* has none of its keys.* RESPD RESET\n0\nOK\n$/,
+  expect(await cli(cwd, '--dir d --data-file seed', 'GET own')).toMatch(
+    /^respd: The keys of seed are not loaded.* RESPD RESET\n0\n$/,
   );
-  expect(await cli(cwd, '--dir d --data-file seed', 'GET a')).toBe('1\n');
+  expect(await cli(cwd, '--dir d --data-file seed', 'RESPD RESET', 'GET a')).toBe('OK\n1\n');
   await cli(cwd, '--dir e', 'SET own 0');
   for (const option of [' --data-file-runs always', ''])
     expect(await cli(cwd, `--dir e --data-file seed${option}`, 'GET a')).toBe('1\n');
@@ -81,44 +79,28 @@ test('a signal to all processes ends a shared server without an alarm', async ()
   expect(app.child.exitCode).toBe(0);
 });
 
-test.each(['--appendonly no', '--private'])(
-  'each server has its own fixture: %s',
-  async (option) => {
-    const cwd = opened.folder();
-    const writer = await opened.server({ dir: join(cwd, 'd'), save: '60 1', data: { fixed: 1 } });
-    await writer.close();
-    writeFileSync(join(cwd, 'seed'), 'INCR seeded');
-    const args = `--test-controls --port any --dir d --data-file seed ${option}`.split(' ');
-    for (const { awaitOutput } of [launch(cwd, args), launch(cwd, args)]) {
-      const port = await awaitOutput(/respd: Ready to accept connections on port (\d+)\n/);
-      const redis = opened.redis({ url: `redis://127.0.0.1:${port}` });
-      const increment = () => Promise.all([redis.incr('fixed'), redis.incr('seeded')]);
-      expect(await increment()).toEqual([2, 2]);
-      await redis.call('RESPD', 'RESET');
-      expect(await increment()).toEqual([2, 2]);
-      await redis.quit();
-    }
-    expect(readdirSync(join(cwd, 'd'))).toEqual(['dump.rdb']);
-  },
-);
-
-test('a worker is told while its folder has a private server', async () => {
+test('each private server has its own fixture', async () => {
   const cwd = opened.folder();
-  const server = launch(cwd, '--test-controls --port any --dir d --appendonly no'.split(' '));
-  await server.awaitOutput(/respd: Ready/);
-  expect(await cli(cwd, '--dir d', 'PING')).toMatch(/second server.*respd run .* --appendonly no/);
-  await server.stop();
-  expect(await cli(cwd, '--dir d', 'PING')).toBe('PONG\n');
+  const writer = await opened.server({ dir: join(cwd, 'd'), save: '60 1', data: { fixed: 1 } });
+  await writer.close();
+  writeFileSync(join(cwd, 'seed'), 'INCR seeded');
+  const args = `--test-controls --port any --dir d --data-file seed --private`.split(' ');
+  for (const { awaitOutput } of [launch(cwd, args), launch(cwd, args)]) {
+    const port = await awaitOutput(/respd: Ready to accept connections on port (\d+)\n/);
+    const redis = opened.redis({ url: `redis://127.0.0.1:${port}` });
+    const increment = () => Promise.all([redis.incr('fixed'), redis.incr('seeded')]);
+    expect(await increment()).toEqual([2, 2]);
+    await redis.call('RESPD', 'RESET');
+    expect(await increment()).toEqual([2, 2]);
+    await redis.quit();
+  }
+  expect(readdirSync(join(cwd, 'd'))).toEqual(['dump.rdb']);
 });
 
-test.each(['--appendonly no', '--private'])('SAVE does not double the seed: %s', async (option) => {
-  const cwd = opened.folder();
-  writeFileSync(join(cwd, 'seed'), 'RPUSH jobs a b');
-  const options = `--dir d --data-file seed ${option}`;
-  await cli(cwd, options, 'SAVE');
-  expect(await cli(cwd, options, 'LLEN jobs', 'DEL jobs', 'RESPD RESET', 'LLEN jobs')).toMatch(
-    /seed is skipped.*\n2\n1\nOK\n2\n$/,
-  );
+test('with --redis-server, a command that starts redis-server gets respd', async () => {
+  const args = ['run', '--redis-server', '--', 'sh', '-c', 'redis-server --version'];
+  const version = await launch(opened.folder(), ['--version']).ended;
+  expect(await launch(opened.folder(), args).ended).toBe(version);
 });
 
 test('a stock redis.conf keeps the data of a folder', async () => {

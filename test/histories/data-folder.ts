@@ -4,7 +4,7 @@
  */
 import * as fs from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
-import { orNone } from '../../src/platform/or-none.js';
+import { trySystem } from '../../src/platform/try-system.js';
 import { SIDE_COPIES } from '../../src/text/side-copies.js';
 
 export const AOF_FILES = ['manifest', 'base', 'incr'] as const;
@@ -76,7 +76,7 @@ export class DataFolder {
   chown(): void {
     for (const file of filesIn(this.dir)) {
       const stat = fs.statSync(file, { throwIfNoEntry: false });
-      if (stat) orNone(() => [fs.chownSync(file, stat.uid, stat.gid)]);
+      if (stat) trySystem(() => fs.chownSync(file, stat.uid, stat.gid));
     }
   }
 

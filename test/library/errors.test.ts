@@ -45,7 +45,11 @@ const FOR_ONE_SERVER = [
   },
   {
     type: LoadError,
-    fields: { name: 'Error', code: 'LOAD_FAILED', message: expect.stringContaining('dump.rdb') },
+    fields: {
+      name: 'LoadError',
+      code: 'LOAD_FAILED',
+      message: expect.stringContaining('dump.rdb'),
+    },
     options: () => damaged(opened.folder()),
   },
 ];
@@ -99,7 +103,7 @@ test('a restart through the control port rejects with the name, code and message
   await squatter.close();
   const { message } = await rejection(respd.createServer(damaged(dir)));
   expect(await rejection(server.restart())).toMatchObject({
-    name: 'Error',
+    name: 'LoadError',
     code: 'LOAD_FAILED',
     message,
   });

@@ -1,10 +1,10 @@
 /** A `dataFile` of more than one chunk and batch. */
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { createCluster, createServer } from '../../src/index.js';
-import { seedDigest } from '../../src/library/seed-record.js';
+import { recordSeed } from '../../src/library/seed-record.js';
 import { nextTurn } from '../../src/library/until.js';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
@@ -46,7 +46,9 @@ test.each([
   const { items } = await client.send('MGET', ...client.server.keys('*', 1));
   expect(new Set(items.map(({ bytes }) => String(bytes)))).toEqual(new Set([VALUE]));
   // As respd 0.8.0 has recorded it.
-  expect(seedDigest(dataFile)).toBe(
+  const dir = opened.folder();
+  recordSeed(dir, dataFile);
+  expect(JSON.parse(readFileSync(join(dir, 'respd-seed.json'), 'utf8')).digest).toBe(
     'fd880693fba36e8a2974a3ba103fe3cbfe92ec428988f1e4998568fc16170bd1',
   );
 });

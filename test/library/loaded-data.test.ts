@@ -149,12 +149,6 @@ test('dir needs no other option, and CONFIG SET is refused', async () => {
   expect(() => server.call('CONFIG', 'SET', OPTION, 'no')).toThrow('immutable');
 });
 
-test('without the option, createServer returns to data alone', async () => {
-  const server = await opened.server({ dir: await rdbFixture(), data: { a: 1 } });
-  await server.reset();
-  expect(server.keys()).toEqual(['a']);
-});
-
 test.each([
   ['loads no files; set dir', () => createServer(KEEPS)],
   ['loads no files; set dir', () => run()],

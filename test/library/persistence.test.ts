@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type CreateServerOptions, createServer, LoadError } from '../../src/index.js';
 import { RespClient, showReply } from '../support/resp-client.js';
 
@@ -27,10 +27,7 @@ async function once(options: CreateServerOptions, ...words: string[]): Promise<s
 test('Keys are saved when a server with save points is closed, and loaded by the next', async () => {
   await once({ dir, save: POINTS }, 'SET', 'k', 'v');
   expect(readdirSync(dir)).toEqual(['dump.rdb']);
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
   expect(await once({ dir }, 'GET', 'k')).toBe('"v"');
-  expect(warn).toHaveBeenCalledWith(expect.any(String), { code: 'RESPD_NOT_SAVED' });
 });
 
 test('With appendonly, writes are in the AOF after close() and are loaded by the next server', async () => {
@@ -44,7 +41,7 @@ test('A missing dir is created with its parents, and one that cannot be is an er
   expect(readdirSync(nested)).toEqual(['dump.rdb']);
   for (const path of [join(nested, 'dump.rdb'), join(nested, 'dump.rdb', 'c')]) {
     const error = { name: 'ConfigError', directive: 'dir', reason: 'Not a directory' };
-    await expect(createServer({ dir: path })).rejects.toMatchObject(error);
+    await expect(createServer({ dir: path, save: POINTS })).rejects.toMatchObject(error);
   }
 });
 

@@ -1,8 +1,8 @@
-/** Which changes of a data file count, and which records are trusted. */
+/** Which changes of a data file count. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { changedSeedWarning, recordSeed, seedDigest } from '../../src/library/seed-record.js';
+import { recordSeed, seedWarning } from '../../src/library/seed-record.js';
 import { Opened } from '../support/opened.js';
 
 const opened = new Opened();
@@ -11,9 +11,9 @@ function seededThenEdited(text: string) {
   const dir = opened.folder();
   const file = join(dir, 'seed');
   writeFileSync(file, 'RPUSH a b "\\xff"');
-  recordSeed(dir, seedDigest(file));
+  recordSeed(dir, file);
   writeFileSync(file, text);
-  return { dir, warns: () => changedSeedWarning(dir, file) !== undefined };
+  return { dir, warns: () => seedWarning(dir, file) !== undefined };
 }
 
 test.each([
@@ -26,12 +26,8 @@ test.each([
   expect(seededThenEdited(text).warns()).toBe(warns);
 });
 
-test.each([undefined, '', 'null', '{"version":2,"digest":"a"}'])(
-  'the record %j causes no warning',
-  (record) => {
-    const { dir, warns } = seededThenEdited('SET a 1');
-    if (record === undefined) recordSeed(dir, undefined);
-    else writeFileSync(join(dir, 'respd-seed.json'), record);
-    expect(warns()).toBe(false);
-  },
-);
+test('a file without a record causes one warning', () => {
+  const { dir, warns } = seededThenEdited('SET a 1');
+  recordSeed(dir, undefined);
+  expect([warns(), warns()]).toEqual([true, false]);
+});

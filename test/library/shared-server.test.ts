@@ -38,15 +38,3 @@ test('changed options cause a warning', async () => {
   await sharedServer({ data: { tags: new Set(['b']) } });
   expect(warn).toHaveBeenCalledWith(expect.any(String), { code: 'RESPD_OPTIONS_CHANGED' });
 });
-
-test.each([
-  [{}, 1],
-  [{ appendonly: false }, 0],
-  [{ appendonly: true }, 0],
-  [{ save: '60 1' }, 0],
-])('a directory with %j causes %i warnings that nothing is saved', async (options, count) => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  await (await sharedServer({ dir: opened.folder(), ...options })).close();
-  const warning = [expect.stringContaining('Add appendonly: true'), { code: 'RESPD_NOT_SAVED' }];
-  expect(warn.mock.calls).toEqual(Array(count).fill(warning));
-});

@@ -75,18 +75,7 @@ test.each([createServer, spawnServer])('a binary argument in a recording of %o',
   const redis = opened.redis(server);
   const recording = await server.record();
   await redis.set('ab', bytes);
-  await server.call('CONFIG', 'SET', 'test-record-as-text', 'yes');
-  await redis.set('c', bytes);
-  const words = (Array.isArray(recording) ? recording : await recording.commands()).flat();
-  expect(words.filter((word) => word.startsWith('a'))).toStrictEqual(['ab', bytes, 'a\ufffd']);
-  expect(words[2].toUpperCase()).toBe('A\ufffd');
-});
-
-test('reset() keeps function libraries with test-reset-keeps-functions', async () => {
-  const server = opened.keep(await spawnServer({ 'test-reset-keeps-functions': true }));
-  const code = "#!lua name=a\nredis.register_function('f', function() return 1 end)";
-  await server.call('FUNCTION', 'LOAD', code);
-  await server.call('SET', 'k', 'v');
-  await server.reset();
-  expect([await server.call('FCALL', 'f', 0), await server.keys()]).toEqual([1, []]);
+  const commands = Array.isArray(recording) ? recording : await recording.commands();
+  expect(commands).toStrictEqual([['SET', 'ab', bytes]]);
+  expect(commands[0][2]).not.toHaveProperty('startsWith');
 });

@@ -7,8 +7,8 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { CreateServerOptions } from '../../src/index.js';
 import { startControlled } from '../../src/library/controls/controlled-server.js';
 import { setVariables, variablesOf } from '../../src/library/environment.js';
+import { guardConnections } from '../../src/library/remote/connection-guard.js';
 import { testVariables } from '../../src/library/remote/descriptor.js';
-import { redirectDefaultAddress } from '../../src/library/remote/redirect.js';
 import { startForRunner } from '../../src/runners/start.js';
 import { server } from '../../src/runners/test.js';
 import { Opened } from '../support/opened.js';
@@ -150,7 +150,7 @@ describe('the redirect', () => {
       if (!isOwn) throw new Error(NOT_REDIRECTED);
       return Reflect.apply(real, this, args);
     };
-    redirectDefaultAddress();
+    guardConnections();
   });
   afterEach(() => {
     Socket.prototype.connect = real;
@@ -183,10 +183,8 @@ describe('the redirect', () => {
     }
   });
 
-  test('leaves other addresses alone, and refuses to connect without a setup', async () => {
-    expect(() => connect(6379)).toThrow('No respd setup has run');
+  test('leaves other addresses alone', async () => {
     await setup();
     expect(() => connect(6380)).toThrow(NOT_REDIRECTED);
-    expect(() => connect(6379, 'redis.invalid')).toThrow(NOT_REDIRECTED);
   });
 });

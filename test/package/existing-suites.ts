@@ -6,10 +6,18 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import {
+  afterAll,
+  afterEach,
+  beforeAll,
+  beforeEach,
+  describe,
+  expect,
+  onTestFinished,
+  test,
+} from 'vitest';
 import { type SpawnedServer, spawnServer } from '../../src/index.js';
-import { freePort } from '../support/ports.js';
-import { folder, ROOT, run, TARBALL, write } from './project.js';
+import { folder, ROOT, write } from './project.js';
 import { runIn, runTests, writeTest } from './runner-projects.js';
 
 const FLUSHING = `
@@ -18,6 +26,20 @@ test('flushes', async () => {
   await redis.flushdb();
   await redis.quit();
 }, 60_000);`;
+/** The same, for a client that must be refused. */
+const REFUSED = `
+test('is refused', async () => {
+  const redis = new Redis(process.env.REDIS_URL, { retryStrategy: null });
+  const failure = new Promise((done) => redis.on('error', done));
+  await rejects(redis.flushdb());
+  deepStrictEqual((await failure).code, 'ECONNREFUSED');
+}, 60_000);`;
+/** Its client has no address. */
+const DEFAULT_CLIENT = `async () => {
+  const redis = new (require('ioredis'))({ retryStrategy: null });
+  await redis.set('own', 'yes');
+  await redis.quit();
+}`;
 const OWN_SERVER = `
 test('has the variables of the server', () => {
   const { REDIS_PASSWORD, REDIS_PORT, REDIS_URL } = process.env;
@@ -34,6 +56,7 @@ beforeAll(async () => {
   developers = await spawnServer({ data: { precious: 1 }, requirepass: 'dev-secret' });
 });
 beforeEach(() => developers.reset());
+afterEach(async () => expect(await developers.keys()).toEqual(['precious']));
 afterAll(() => developers.close());
 
 function writeEnv(root: string, name = 'REDIS'): void {
@@ -62,33 +85,23 @@ describe("respd's address wins over", () => {
     ['env-of-project', `${globalSetup}, ${project(env)}`],
     ['env-of-root', `${env}, ${project(globalSetup)}`],
     ['env-undefined', `${globalSetup}, env: { REDIS_URL: undefined }`],
+    ['env-empty', `${globalSetup}, env: { REDIS_URL: '', REDIS_PASSWORD: 'required' }`],
+    ['env-database', `${globalSetup}, env: { REDIS_URL: 'redis://ann:pw@localhost:6379/1' }`],
     ['env-of-other-run', `${globalSetup}, env: { RESPD_TEST_SERVER: '{}' }`],
   ])("vitest's %s", async (name, settings) => {
     writeEnv(`vitest-${name}`);
     expect(warningsOf(runTests('vitest', name, settings, OWN_SERVER + FLUSHING))).toEqual([]);
-    expect(await developers.keys()).toEqual(['precious']);
   });
 
-  test('the address that a later global setup loads, whose password remains as in 0.9.0', async () => {
+  test('the address that a later global setup loads', async () => {
     writeEnv('vitest-other-global-setup');
     write(
       'runners/vitest-other-global-setup/load.mjs',
       "import { config } from 'dotenv';\nexport default () => void config({ override: true, quiet: true });",
     );
     const settings = "globalSetup: ['respd/vitest', './load.mjs']";
-    const code = OWN_SERVER.replace('undefined', "'dev-secret'") + FLUSHING;
+    const code = OWN_SERVER + FLUSHING;
     expect(warningsOf(runTests('vitest', 'other-global-setup', settings, code))).toEqual([]);
-    expect(await developers.keys()).toEqual(['precious']);
-  });
-
-  test('the env of vitest 2, which passes its context as JSON', () => {
-    writeEnv('vitest-2');
-    write('runners/vitest-2/package.json', '{}');
-    run('npm', 'install', '--prefix', 'runners/vitest-2', 'vitest@2.1.9', TARBALL);
-    const settings = `globals: true, ${globalSetup}, ${env}`;
-    write('runners/vitest-2/vitest.config.mjs', `export default { test: { ${settings} } };`);
-    writeTest('vitest-2/a.test.mjs', OWN_SERVER);
-    expect(runIn('vitest-2', 'node_modules/.bin/vitest run')).toContain('1 passed');
   });
 
   test("another vitest project's password", () => {
@@ -103,92 +116,7 @@ describe("respd's address wins over", () => {
     write('runners/jest-next/load.cjs', "require('@next/env').loadEnvConfig(__dirname);");
     const settings = "globalSetup: 'respd/jest', setupFiles: ['./load.cjs']";
     expect(warningsOf(runTests('jest', 'next', settings, FLUSHING))).toEqual([]);
-    expect(await developers.keys()).toEqual(['precious']);
   });
-});
-
-test.each([
-  ['pw', "REDIS_PORT: '6379'", "{ user: 'ann on >pw ~* +@all' }"],
-  ['', "REDIS_PORT: '6379'", '{}'],
-  ['required', "REDIS_HOST: 'localhost'", '{}'],
-])('vitest keeps the password %j beside %s, with the options %s', (password, other, options) => {
-  const settings = `globalSetup: 'respd/vitest', env: { REDIS_PASSWORD: '${password}', ${other} }, provide: { respd: ${options} }`;
-  const code = `test('password', () => deepStrictEqual(process.env.REDIS_PASSWORD, '${password}'));`;
-  runTests('vitest', 'acl', settings, code);
-});
-
-describe("an address in vitest's `env` that leads to respd keeps its database and password", () => {
-  const env = (url: string) => `env: { REDIS_URL: '${url}', REDIS_PASSWORD: 'required' }`;
-  const globalSetup = "globalSetup: 'respd/vitest'";
-  const redirected = `setupFiles: ['respd/redirect'], ${env('redis://localhost:6379/1')}`;
-  // A child process has no redirect, so the URL itself must name respd's port.
-  const code = `
-test('uses database 1', async () => {
-  const { REDIS_PASSWORD, REDIS_URL } = process.env;
-  deepStrictEqual([REDIS_URL, REDIS_PASSWORD], ['redis://127.0.0.1:' + server.port + '/1', 'required']);
-  const redis = new Redis(REDIS_URL);
-  await redis.set('a', '1');
-  await redis.quit();
-  deepStrictEqual(await server.keys('*', 1), ['a']);
-}, 60_000);`;
-
-  test.each([
-    ['listed', redirected],
-    ['imported', redirected.replace('respd/redirect', './setup.mjs')],
-    [
-      'in-one-project',
-      `projects: [{ test: { name: 'a', globals: true, ${redirected} } }, { test: { name: 'b', include: [] } }]`,
-    ],
-  ])('with a redirect that is %s', (name, settings) => {
-    write(`runners/vitest-${name}/setup.mjs`, "import 'respd/redirect';");
-    expect(warningsOf(runTests('vitest', name, `${globalSetup}, ${settings}`, code))).toEqual([]);
-  });
-
-  test('with a fixed port', async () => {
-    const port = await freePort();
-    const settings = `provide: { respd: { port: ${port} } }, ${env(`redis://127.0.0.1:${port}/1`)}`;
-    runTests('vitest', 'fixed-port', `${globalSetup}, ${settings}`, code);
-  });
-
-  test('with a Unix socket', () => {
-    const url = `${join(folder, 'env.sock')}?db=2`;
-    const settings = `provide: { respd: { unixsocket: '${join(folder, 'env.sock')}' } }, ${env(url)}`;
-    const code = `test('url', () => deepStrictEqual(process.env.REDIS_URL, '${url}'));`;
-    runTests('vitest', 'socket', `${globalSetup}, ${settings}`, code);
-  });
-
-  test('but not an address that the redirect does not cover', () => {
-    const settings = `${globalSetup}, setupFiles: ['respd/redirect'], ${env(developers.url)}`;
-    runTests('vitest', 'not-kept', settings, OWN_SERVER);
-  });
-});
-
-test.each([
-  ['redis://localhost:6379/1', '{}', 'redis://127.0.0.1:PORT/1'],
-  ['redis://localhost:6379?db=2', '{}', 'redis://127.0.0.1:PORT?db=2'],
-  ['redis://localhost/?keyPrefix=app:', '{}', 'redis://127.0.0.1:PORT/?keyPrefix=app:'],
-  ['rediss://ann:old@cache.test:6380/3', '{}', 'redis://127.0.0.1:PORT/3'],
-  ['redis://:old@localhost/1', "{ requirepass: 'new' }", 'redis://default:new@127.0.0.1:PORT/1'],
-  ['redis://ann:pw@localhost/2', "{ user: 'ann on >pw' }", 'redis://ann:pw@127.0.0.1:PORT/2'],
-  ['redis://:pw@localhost', "{ user: 'default on >pw +@all' }", 'redis://:pw@127.0.0.1:PORT'],
-  ['localhost:6379', '{}', 'redis://127.0.0.1:PORT'],
-  ['', '{}', ''],
-])("REDIS_URL %j in vitest's `env`, with the options %s, becomes %j", (url, options, expected) => {
-  const settings = `globalSetup: 'respd/vitest', env: { REDIS_URL: '${url}' }, provide: { respd: ${options} }`;
-  const code = `
-test('url', () => deepStrictEqual(process.env.REDIS_URL, '${expected}'.replace('PORT', server.port)));`;
-  runTests('vitest', 'url', settings, code);
-});
-
-test("one warning names an empty REDIS_URL in vitest's `env`, if a client then uses the default address", () => {
-  const code = `
-test('connects', () => new Promise((done) => {
-  const socket = new Socket().on('error', done).connect(6379, () => done(socket.destroy()));
-}));`;
-  const settings = "globalSetup: 'respd/vitest', env: { REDIS_URL: '' }";
-  expect(warningsOf(runTests('vitest', 'empty', settings, code))).toEqual([
-    expect.stringContaining('REDIS_URL is empty'),
-  ]);
 });
 
 /** Starts a runner in watch mode for the rest of the test. Returns a function that gives its output so far. */
@@ -251,117 +179,122 @@ describe.each(RUNNERS)('under %s', (runner, extension) => {
   test.each([
     ['setup', "setupFiles: ['./load.cjs']", ''],
     ['module', '', load('load.cjs')],
-  ])('one warning names a variable that a %s has overwritten', (name, settings, head) => {
+  ])('refuses the address in a variable that a %s has overwritten', (name, settings, head) => {
     writeEnv(`${runner}-override-${name}`);
     write(`runners/${runner}-override-${name}/load.cjs`, OVERRIDE);
-    expect(warningsIn(`override-${name}`, settings, head + FLUSHING)).toEqual([
+    expect(warningsIn(`override-${name}`, settings, head + REFUSED)).toEqual([
       expect.stringMatching(`127.0.0.1:${developers.port}, .* REDIS_URL was overwritten`),
     ]);
   });
 
-  test('a test file that only reads the variable does not count as a stub', () => {
-    writeEnv(`${runner}-reads`);
-    write(`runners/${runner}-reads/load.cjs`, OVERRIDE);
-    const reads = `
-      // Needs a Redis at REDIS_URL: any will do.
-      const REDIS_URL = process.env.REDIS_URL;
-      const { REDIS_PORT, REDIS_URL: url } = process.env;
-      ok(new Map().get('REDIS_URL', 'none') !== url && process.env.REDIS_URL === REDIS_URL);`;
-    expect(warningsIn('reads', "setupFiles: ['./load.cjs']", reads + FLUSHING)).toEqual([
-      expect.stringContaining('REDIS_URL was overwritten'),
-    ]);
-  });
-
-  test('one warning names a variable that respd does not set', () => {
+  test('refuses the address in a variable that respd does not set, unless it is listed', () => {
     writeEnv(`${runner}-cache`, 'CACHE');
     write(`runners/${runner}-cache/load.cjs`, OVERRIDE);
-    const code = FLUSHING.replace('REDIS_URL', 'CACHE_URL');
+    const code = REFUSED.replace('REDIS_URL', 'CACHE_URL');
     expect(warningsIn('cache', "setupFiles: ['./load.cjs']", code)).toEqual([
       expect.stringContaining('That address is in CACHE_URL'),
     ]);
+    const listed =
+      "setupFiles: ['./load.cjs'], ...void (process.env.RESPD_OTHER_SERVERS = 'CACHE_URL')";
+    const reading = FLUSHING.replace('REDIS_URL', 'CACHE_URL').replace('flushdb', 'ping');
+    expect(warningsIn('cache', listed, reading)).toEqual([]);
   });
 
-  test('one warning names the default address, unless it is redirected', () => {
-    const code = `test('connects', () => new Promise((done) => {
-      const socket = new Socket().on('error', done).connect(6379, () => done(socket.destroy()));
-    }));`;
-    expect(warningsIn('default', '', code)).toEqual([
-      expect.stringMatching(/localhost:6379, .* 'respd\/redirect'/),
-    ]);
-    expect(warningsIn('default', "setupFiles: ['respd/redirect']", code)).toEqual([]);
-  });
+  test.each(['', `setupFiles: ['${isolate}']`])(
+    'redirects the default address, with %j',
+    (files) => {
+      const code = `test('connects', async () => {
+      const redis = new Redis();
+      await redis.set('a', 1);
+      deepStrictEqual(await server.keys(), ['a']);
+      await redis.quit();
+    }, 60_000);`;
+      expect(warningsIn('default', files, code)).toEqual([]);
+    },
+  );
 
-  test.each([
-    ['setup', 1],
-    ['teardown', 1],
-    ['teardown', 2],
-  ])('one warning names the default address in a global %s, with %i workers', (hook, workers) => {
-    const name = `global-${hook}-${workers}`;
-    const connect = `() => new Promise((done) => require('node:net').connect(6379).on('error', () => done()).on('connect', function () { this.destroy(); done(); }))`;
-    const own = { setup: 'async () => {}', teardown: 'async () => {}', [hook]: connect };
-    const settings = `maxWorkers: ${workers}, setupFiles: ['${isolate}', 'respd/redirect'], ${runner === 'jest' ? 'cache: false, ' : ''}${
+  /** Runs a project with a global setup and teardown of its own. @param top the start of the setup's module */
+  function warningsWithOwn(
+    name: string,
+    top: string,
+    setup: string,
+    teardown: string,
+    code: string,
+  ) {
+    const root = `runners/${runner}-${name}`;
+    const [load, start] =
       runner === 'jest'
-        ? "globalSetup: './setup.cjs', globalTeardown: './teardown.cjs'"
-        : "globalSetup: ['respd/vitest', './global.mjs']"
-    }`;
-    const warningsAfter = (first: string) => {
-      const root = `runners/${runner}-${name}`;
-      const start = runner === 'jest' ? "await require('respd/jest')(...args);" : '';
-      write(
-        `${root}/setup.cjs`,
-        `module.exports = async (...args) => { ${start} ${first} await (${own.setup})(); };`,
-      );
-      write(`${root}/teardown.cjs`, `module.exports = ${own.teardown};`);
-      write(
-        `${root}/global.mjs`,
-        "export { default as setup } from './setup.cjs'; export { default as teardown } from './teardown.cjs';",
-      );
-      return warningsIn(name, settings, FLUSHING);
-    };
-    // With one worker, Jest runs the setup files in its main process, so their redirect is still in effect.
-    const isRedirected = runner === 'jest' && hook === 'teardown' && workers === 1;
-    const warnings = warningsAfter('');
-    expect(warnings).toEqual(isRedirected ? [] : [expect.stringContaining('localhost:6379')]);
-    expect(warningsAfter("require('respd/redirect');")).toEqual([]);
+        ? ["const respd = require('respd/jest');", 'await respd(...args);']
+        : ['', ''];
+    write(
+      `${root}/setup.cjs`,
+      `${load} ${top} module.exports = async (...args) => { ${start} ${setup} };`,
+    );
+    write(`${root}/teardown.cjs`, `module.exports = async () => { ${teardown} };`);
+    write(
+      `${root}/global.mjs`,
+      "export { default as setup } from './setup.cjs'; export { default as teardown } from './teardown.cjs';",
+    );
+    const files =
+      runner === 'jest'
+        ? "cache: false, globalSetup: './setup.cjs', globalTeardown: './teardown.cjs'"
+        : "globalSetup: ['respd/vitest', './global.mjs']";
+    return (more = '') => warningsIn(name, `${files}, ${more}`, code);
+  }
+
+  test.each([1, 2])('redirects a global setup and teardown, with %i workers', (workers) => {
+    const connect = `await (${DEFAULT_CLIENT})();`;
+    const warnings = warningsWithOwn(`global-${workers}`, '', connect, connect, FLUSHING);
+    expect(warnings(`maxWorkers: ${workers}, setupFiles: ['${isolate}']`)).toEqual([]);
   });
 
-  test('one warning names a client that a global setup imports, and its cure works', async () => {
+  test('refuses a client that a global setup imports, and the cure works', () => {
     const root = `${runner}-global-client`;
     writeEnv(root);
     write(
       `runners/${root}/app.cjs`,
-      "require('dotenv').config({ quiet: true }); module.exports = new (require('ioredis'))(process.env.REDIS_URL);",
+      `require('dotenv').config({ quiet: true });
+      module.exports = new (require('ioredis'))(process.env.REDIS_URL, { retryStrategy: null }).on('error', () => {});`,
     );
-    const warningsWith = (top: string) => {
-      const start = runner === 'jest' ? "await require('respd/jest')(...args);" : '';
-      const body = `${start} await require('./app.cjs').flushdb(); await require('./app.cjs').quit();`;
-      write(`runners/${root}/setup.cjs`, `${top} module.exports = async (...args) => { ${body} };`);
-      write(`runners/${root}/global.mjs`, "export { default } from './setup.cjs';");
-      const files = runner === 'jest' ? "'./setup.cjs'" : "['respd/vitest', './global.mjs']";
-      return warningsIn('global-client', `globalSetup: ${files}`, "test('a', () => {});");
-    };
+    const flush =
+      "await require('./app.cjs').flushdb().catch(() => {}); require('./app.cjs').disconnect();";
+    const warningsWith = (top: string) =>
+      warningsWithOwn('global-client', top, flush, '', "test('a', () => {});")();
     expect(warningsWith('')).toEqual([]);
-    expect(await developers.keys()).toEqual(['precious']);
     expect(warningsWith("require('./app.cjs');")).toEqual([
       expect.stringMatching(`:${developers.port}, .* inside the function`),
     ]);
   });
 
-  test('one warning names a client that a global setup imports and connects later', () => {
-    const root = `${runner}-late-client`;
-    writeEnv(root);
-    const start = runner === 'jest' ? "await require('respd/jest')(...args);" : '';
-    write(
-      `runners/${root}/setup.cjs`,
-      `require('dotenv').config({ quiet: true });
-      const client = require('redis').createClient({ url: process.env.REDIS_URL });
-      module.exports = async (...args) => { ${start} await client.connect(); await client.close(); };`,
-    );
-    write(`runners/${root}/global.mjs`, "export { default } from './setup.cjs';");
-    const files = runner === 'jest' ? "'./setup.cjs'" : "['respd/vitest', './global.mjs']";
-    expect(warningsIn('late-client', `globalSetup: ${files}`, "test('a', () => {});")).toEqual([
+  test('refuses a client that a global setup imports and connects later', () => {
+    writeEnv(`${runner}-late-client`);
+    const top = `require('dotenv').config({ quiet: true });
+      const client = require('redis').createClient({ url: process.env.REDIS_URL, socket: { reconnectStrategy: false } });`;
+    const flush =
+      "await client.on('error', () => {}).connect().then(() => client.flushDb(), () => {});";
+    expect(warningsWithOwn('late-client', top, flush, '', "test('a', () => {});")()).toEqual([
       expect.stringMatching(`:${developers.port}, .* inside the function`),
     ]);
+  });
+
+  test.each(['spawnServer', 'createServer'])('allows the %s of a global setup', (start) => {
+    const setup = `process.env.CACHE_URL = (await require('respd').${start}({ keepsProcess: false })).url;`;
+    const code = FLUSHING.replace('REDIS_URL', 'CACHE_URL');
+    expect(warningsWithOwn(start, '', setup, '', code)('maxWorkers: 2')).toEqual([]);
+  });
+
+  test("allows a test's own listener", () => {
+    const code = `
+      test('uses a proxy', async () => {
+        const net = await import('node:net');
+        const proxy = net.createServer((socket) => socket.pipe(net.connect(server.port)).pipe(socket));
+        await new Promise((done) => proxy.listen(0, done));
+        process.env.REDIS_URL = 'redis://localhost:' + proxy.address().port;
+        await new Redis(process.env.REDIS_URL).quit();
+        proxy.close();
+      }, 60_000);`;
+    const loaded = runner === 'jest' ? code.replace('await import', 'require') : code;
+    expect(warningsIn('proxy', '', loaded)).toEqual([]);
   });
 
   test('a run without Redis gets no warning', () => {
@@ -374,8 +307,8 @@ describe.each(RUNNERS)('under %s', (runner, extension) => {
     ['assigned', (url) => `process.env.REDIS_URL = '${url}';`],
     ['replaced', (url) => `process.env = { ...process.env, REDIS_URL: '${url}' };`],
     ...(runner === 'vitest' ? [['stubbed', (url) => `vi.stubEnv('REDIS_URL', '${url}');`]] : []),
-  ])('a test that has %s the variable gets no warning', (name, stub) => {
-    expect(warningsIn(name, '', `\n${stub(developers.url)}${FLUSHING}`)).toEqual([]);
+  ])('refuses the address of a test that has %s the variable', (name, stub) => {
+    expect(warningsIn(name, '', `\n${stub(developers.url)}${REFUSED}`)).toHaveLength(1);
   });
 
   describe.each([
@@ -481,13 +414,13 @@ test.each([
   expect(runTests('jest', option, settings, "test('a', () => {});")).toContain('1 passed');
 });
 
-test('under node:test and respd run, one warning names an overwritten variable', () => {
+test('under node:test and respd run, an overwritten variable is refused', () => {
   writeEnv('node-override');
   write('runners/node-override/load.cjs', OVERRIDE);
   for (const name of ['a', 'b'])
     writeTest(
       `node-override/${name}.mjs`,
-      `\nimport { test } from 'node:test'; import './load.cjs';${FLUSHING}`,
+      `\nimport { test } from 'node:test'; import './load.cjs';${REFUSED}`,
     );
   const output = runIn(
     'node-override',
@@ -496,12 +429,21 @@ test('under node:test and respd run, one warning names an overwritten variable',
   expect(warningsOf(output)).toEqual([expect.stringContaining('REDIS_URL was overwritten')]);
 });
 
-test("under Mocha, the guide's command warns of an overwritten variable", () => {
+test("the guide's command for node:test redirects a global setup", () => {
+  const page = readFileSync(join(ROOT, 'docs/existing-suites.md'), 'utf8');
+  const command = /^\| `node:test` \| `(.*)` \|$/m.exec(page)![1];
+  write('runners/node-global/global.cjs', `exports.globalSetup = ${DEFAULT_CLIENT};`);
+  writeTest('node-global/a.mjs', '\ndeepStrictEqual(await server.keys(), []);');
+  const output = runIn('node-global', `${command} --test-global-setup=./global.cjs a.mjs 2>&1`);
+  expect([output, warningsOf(output)]).toEqual([expect.stringContaining('pass 1'), []]);
+});
+
+test("under Mocha, the guide's command refuses an overwritten variable", () => {
   const page = readFileSync(join(ROOT, 'docs/existing-suites.md'), 'utf8');
   const command = /^\| Mocha \| `(.*)` \|$/m.exec(page)![1];
   writeEnv('mocha');
   write('runners/mocha/load.cjs', OVERRIDE);
-  writeTest('mocha/test/a.cjs', `\nrequire('../load.cjs');${FLUSHING.replace('test(', 'it(')}`);
+  writeTest('mocha/test/a.cjs', `\nrequire('../load.cjs');${REFUSED.replace('test(', 'it(')}`);
   expect(warningsOf(runIn('mocha', `${command} --timeout 60000 2>&1`))).toEqual([
     expect.stringContaining('REDIS_URL was overwritten'),
   ]);

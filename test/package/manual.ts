@@ -50,7 +50,7 @@ test.each(PAGES)('the examples of %s run and give the documented results', async
     script.push(
       'mkdir bin; ln -s "$(command -v pytest-3 || command -v pytest)" bin/pytest; PATH=$PWD/bin:$PATH',
     );
-  if (text.includes('respd/redirect')) script.push(`export '${PORT_GUARD}'`);
+  if (/respd\/(redirect|vitest|jest|isolate)/.test(text)) script.push(`export '${PORT_GUARD}'`);
   for (const { 1: mark, 2: language, 3: code, index } of text.matchAll(EXAMPLE)) {
     if (mark?.startsWith('file: ')) write(`${home}/${mark.slice('file: '.length)}`, code);
     else if (mark !== undefined) expect(mark).toMatch(/^(recipe: |commands: |not run: )/);

@@ -108,7 +108,7 @@ describe('the runner setups', () => {
   });
 
   test.each([
-    ['vitest', "setupFiles: ['respd/vitest/worker', 'respd/redirect']"],
+    ['vitest', "setupFiles: ['respd/vitest/worker']"],
     ['jest', "globalSetup: 'respd/jest', setupFiles: ['respd/redirect']"],
   ] as const)('%s redirects ioredis, node-redis and BullMQ', (runner, settings) => {
     expect(runTests(runner, 'redirect', settings, HARD_CODED)).not.toMatch(/sourcemap/i);
@@ -224,7 +224,7 @@ describe('the runner setups', () => {
       'runners/node/setup.mjs',
       `import { setupTestServer } from 'respd';\nawait setupTestServer(${OPTIONS});`,
     );
-    runIn('node', `${node} --import respd/node-test --import respd/redirect --test a.mjs b.mjs`);
+    runIn('node', `${node} --import respd/node-test --test a.mjs b.mjs`);
     expect(runIn('node', 'sort -u urls | wc -l').trim()).toBe('2');
     runIn('node', `${node} --import ./setup.mjs --test c.mjs`);
   });

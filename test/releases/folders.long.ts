@@ -1,10 +1,10 @@
 /**
- * Runs each row of the table of `--dir` in docs/legacy.md on today's package and on each release. Today's
- * package also opens the folders that the releases leave.
+ * Each release leaves a folder with each form of `--dir`. Today's package opens it whole, or refuses it with the
+ * options that do.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { distFile } from '../support/dist.js';
@@ -14,32 +14,25 @@ import { checkout, RELEASES } from './releases.js';
 
 const opened = new Opened();
 const TODAY = distFile('main.js');
-const ROWS = [
-  ...readFileSync('docs/legacy.md', 'utf8').matchAll(/^\| `respd (.+)` \| (.+) \|$/gm),
-].map(([, form, result]) => ({ form, result }));
-const NO_SUCH_FORM = 'no such form';
-
-/** Where a release differs from the table. CHANGELOG.md lists each as a bug, a break or a feature. */
-const DIFFERENCES: Record<string, Record<string, string>> = {
-  '0.5.0': {
-    run: 'yes | AOF | at each start',
-    'run --appendonly no --save 60 1': 'yes | RDB file | at each start',
-    'run redis.conf': NO_SUCH_FORM,
-    'run --private': NO_SUCH_FORM,
-    '--test-controls': 'no | nothing | at each start',
-  },
-  '0.6.0': {
-    'run redis.conf': 'yes | nothing | once',
-    'run --appendonly no': 'yes | nothing | once',
-    'run --private': NO_SUCH_FORM,
-    '--test-controls --appendonly no': 'yes | nothing | once',
-  },
+const RDB = 'run --appendonly no --save 60 1';
+const FORMS = [
+  'run',
+  RDB,
+  'run redis.conf',
+  'run --appendonly no',
+  'run --private',
+  '--test-controls',
+  '--test-controls --appendonly no',
+];
+/** The forms that a release does not have. */
+const MISSING: Record<string, string[]> = {
+  '0.5.0': ['run redis.conf', 'run --private'],
+  '0.6.0': ['run --private'],
 };
 
 function project(): string {
   const cwd = opened.folder();
   writeFileSync(join(cwd, 'redis.conf'), 'appendonly no\n');
-  writeFileSync(join(cwd, 'seed'), 'INCR seeded\n');
   return cwd;
 }
 
@@ -73,49 +66,31 @@ const sending =
   (port: string) =>
     execFileSync('redis-cli', ['-p', port], { input: lines.join('\n'), encoding: 'utf8' }).trim();
 
-/** The cells of a form's row. Also checks that today's package continues what the form has saved. */
-async function rowOf(main: string, form: string): Promise<string> {
-  const cwd = project();
-  const isShared = await serving(main, cwd, form, (port) => {
-    sending('SET n 1')(port);
-    return serving(main, cwd, form, (second) => second === port);
+/** Starts a form with today's package. If that is refused, it adds the options of the message. */
+function today<T>(cwd: string, form: string, use: (port: string) => T) {
+  return serving(TODAY, cwd, form, use).catch(({ message }) => {
+    const [, cure] = /do not load\. To load \S+, add (.*?)\. To/.exec(message) ?? [];
+    expect(cure, message).toBeDefined();
+    return serving(TODAY, cwd, `${form} ${cure}`, use);
   });
-  const has = (name: string) => existsSync(join(cwd, 'd', name));
-  const saves = [has('appendonlydir') && 'AOF', has('dump.rdb') && 'RDB file'].filter(Boolean);
-  expect(await serving(TODAY, cwd, form, sending('INCR n'))).toBe(saves.length > 0 ? '2' : '1');
-
-  const fixture = project();
-  await (
-    await opened.server({ dir: join(fixture, 'd'), save: '60 1', data: { seeded: 10 } })
-  ).close();
-  const seeded = (folder: string) =>
-    serving(main, folder, `${form} --data-file seed`, sending('GET seeded'));
-  expect(await seeded(project())).toBe('1');
-  const seeds = { 10: 'once', 11: 'at each start' }[await seeded(fixture)];
-  return [isShared ? 'yes' : 'no', saves.join() || 'nothing', seeds].join(' | ');
 }
-
-test('the manual has the table', () => {
-  expect(ROWS).toHaveLength(7);
-});
-
-test.each(ROWS)('today: respd $form', async ({ form, result }) => {
-  expect(await rowOf(TODAY, form)).toBe(result);
-});
 
 describe.each(RELEASES)('release $version', ({ commit, version }) => {
   const path = checkout(commit);
   const main = () => path('dist/main.js');
   beforeAll(() => void execFileSync(process.execPath, [path('scripts/build.mjs'), '--no-types']));
 
-  test.each(ROWS)('respd $form', async ({ form, result }) => {
-    const expected = DIFFERENCES[version]?.[form] ?? result;
-    const row = rowOf(main(), form);
-    if (expected === NO_SUCH_FORM) await expect(row).rejects.toThrow(/not start.*(conf|private)/s);
-    else expect(await row).toBe(expected);
-  });
+  test.each(FORMS.filter((form) => !MISSING[version]?.includes(form)))(
+    'its folder opens whole after `%s`',
+    async (form) => {
+      const cwd = project();
+      await serving(main(), cwd, form, sending('SET n 1', 'SAVE', 'INCR n'));
+      const stored = await serving(main(), cwd, form, sending('GET n'));
+      expect(['1', '2']).toContain(stored);
+      expect(await today(cwd, form, sending('GET n'))).toBe(stored);
+    },
+  );
 
-  const RDB = 'run --appendonly no --save 60 1';
   test.each([
     [`${RDB} --dbfilename dev.rdb`, RDB],
     [`${RDB} --dbfilename dev.rdb`, 'run'],
@@ -123,12 +98,19 @@ describe.each(RELEASES)('release $version', ({ commit, version }) => {
     ['run --appenddirname log --appendfilename app', 'run'],
     ['run --appenddirname log --save 60 1', RDB],
     ['run', RDB],
+    ['run', 'run redis.conf'],
   ])('its folder opens whole after `%s` and `%s`', async (first, second) => {
     const cwd = project();
     await serving(main(), cwd, first, sending('INCRBY n 10'));
-    const count = Number(await serving(main(), cwd, second, sending('INCR n')));
-    for (const more of [1, 2])
-      expect(await serving(TODAY, cwd, second, sending('INCR n'))).toBe(String(count + more));
+    expect(await today(cwd, second, sending('GET n'))).toBe('10');
+    if (MISSING[version]?.includes(second)) return;
+    const other = project();
+    await serving(main(), other, first, sending('INCRBY n 10'));
+    const count = Number(await serving(main(), other, second, sending('INCR n')));
+    const stored = Number(await serving(main(), other, second, sending('GET n')));
+    expect([0, count]).toContain(stored);
+    // An empty result of the release means that this form has saved nothing, and the first form's data remains.
+    expect(await today(other, second, sending('GET n'))).toBe(String(stored || 10));
   });
 
   test('its folder opens after it has saved a seed with an index', async () => {
@@ -136,6 +118,8 @@ describe.each(RELEASES)('release $version', ({ commit, version }) => {
     writeFileSync(join(cwd, 'seed'), 'RPUSH jobs a b\nFT.CREATE i SCHEMA t TEXT');
     const form = 'run --appendonly no --data-file seed';
     await serving(main(), cwd, form, sending('RPUSH jobs c', 'SAVE'));
-    expect(await serving(TODAY, cwd, form, sending('LRANGE jobs 0 -1'))).toBe('a\nb\nc');
+    const read = (line: string) => serving(TODAY, cwd, line, sending('LRANGE jobs 0 -1'));
+    await expect(read(form)).rejects.toThrow('--data-file-runs once');
+    expect(await read(`${form} --data-file-runs once`)).toBe('a\nb\nc');
   });
 });

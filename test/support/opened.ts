@@ -50,7 +50,7 @@ export class Opened {
 
   /** A server in this process. */
   async server(options: CreateServerOptions = {}): Promise<RespdServer> {
-    // Without `files`, a folder alone causes a warning.
+    // Without `files`, an empty folder alone is an error.
     const files = options.dir === undefined ? undefined : true;
     return this.keep(await createServer({ debugArena: true, files, ...THREADS, ...options }));
   }

@@ -6,7 +6,7 @@ import { realpathSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { resolve } from 'node:path';
 import type { Reading } from '../../doctor/reading.js';
-import { orNone } from '../../platform/or-none.js';
+import { trySystem } from '../../platform/try-system.js';
 import { isLocal } from '../../server/clients/access-advice.js';
 import { CommandError, type Link } from '../../server/network/link.js';
 import { addressText } from '../../text/host-port.js';
@@ -42,6 +42,6 @@ function isSameTcp(socket: Socket, near: string, far: string): boolean {
 function isSamePath(node: Reading, far: string): boolean {
   const dir = (node.has('CONFIG GET') && node.config('dir')) || '/';
   const paths = [node.address, resolve(dir, far.replace(/:0$/, ''))];
-  const [dialed, served] = orNone(() => paths.map((path) => realpathSync(path)));
+  const [dialed, served] = paths.map((path) => trySystem(() => realpathSync(path)));
   return dialed !== undefined && dialed === served;
 }

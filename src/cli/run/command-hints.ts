@@ -4,11 +4,12 @@
  */
 import { readFileSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
-import { orNone } from '../../platform/or-none.js';
+import { trySystem } from '../../platform/try-system.js';
 import { fileText, isBlankOrComment, linesOf } from '../../server/config/config-lines.js';
 import { findDirective } from '../../server/config/directives/index.js';
 import { FILE_ONLY } from '../../server/config/hints.js';
-import { shellText, verbHint } from '../mistakes.js';
+import { shellText } from '../../text/shell-text.js';
+import { verbHint } from '../mistakes.js';
 
 const ASSIGNMENT = /^[A-Za-z_]\w*=/;
 const SHELL_SYNTAX = /[\s&|;<>()$`*?]|^~/;
@@ -24,7 +25,7 @@ export function commandHint(
 ): string | undefined {
   const [program = ''] = command;
   const write = `Write: respd run${before.length > 1 ? ' ...' : ''}`;
-  const [stats] = orNone(() => [statSync(program)]);
+  const stats = trySystem(() => statSync(program));
   if (stats?.isFile()) {
     const file = shellText([program]);
     if (stats.size <= CONFIG_MAX_BYTES && isConfiguration(program))
@@ -59,7 +60,7 @@ function scriptOf([program = '', ...args]: readonly string[]): string | undefine
 
 /** Whether the file starts with a directive. */
 function isConfiguration(path: string): boolean {
-  const lines = orNone(() => linesOf(fileText(readFileSync(path))));
+  const lines = trySystem(() => linesOf(fileText(readFileSync(path)))) ?? [];
   const [name = ''] =
     lines
       .find((line) => !isBlankOrComment(line))

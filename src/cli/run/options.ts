@@ -6,11 +6,10 @@ import {
   isOn,
   MAX_NODES,
   PROCESS_DIRECTIVES,
-  writerOf,
 } from '../../library/own-options.js';
 import type { Plan } from '../../library/remote/descriptor.js';
 import type { Option } from '../../server/config/command-line.js';
-import { findDirective } from '../../server/config/directives/index.js';
+import { DIRECTIVES, findDirective } from '../../server/config/directives/index.js';
 import { givenDirectives } from '../given-directives.js';
 import { OptionList } from '../option-list.js';
 import { UsageError } from '../usage-error.js';
@@ -25,15 +24,15 @@ Both have the command RESPD, for the clock, faults and resets: send RESPD HELP.
   --port N                 a fixed port, such as 6379; further nodes count up from it
   --env NAME=VALUE         set another variable; {url}, {host}, {port} and {password}
                            stand for those of the server
+  --redis-server           put a redis-server that is respd on the PATH of COMMAND, for
+                           tests that start their own
   --dir DIRECTORY          keep the data in DIRECTORY, and share the server with all other
                            commands that name it; without it, nothing is persisted
-  --private                only load DIRECTORY, as a fixture, and share nothing
-  --test-reset-keeps-loaded-data yes
-                           RESPD RESET returns to the data loaded from DIRECTORY
-  --data-file FILE         run the commands in FILE first; with --dir, add --data-file-runs;
-                           RESPD RESET returns to the data of FILE
-  --data-file-runs WHEN    with --dir: always, at each start and RESET; or once, only while
-                           DIRECTORY has no data
+  --private                only load DIRECTORY, as a fixture, and share nothing;
+                           RESPD RESET returns to its data
+  --data-file FILE         run the commands in FILE first; RESPD RESET returns to their data;
+                           a server that saves runs them only while DIRECTORY has no data
+  --data-file-runs WHEN    override that rule: always, or once
   --emulate redis:7.2      refuse the commands and options that this server lacks; also takes
                            a hosted service, such as elasticache or upstash
   --clock manual           time stands still until RESPD ADVANCE
@@ -66,6 +65,7 @@ const FLAGS = [
   'synchronous',
   'tls',
   'private',
+  'redis-server',
   'exit-with-parent',
   'test-controls',
 ];
@@ -86,6 +86,7 @@ export interface RunOptions {
   readonly plan: Plan;
   readonly addressesFile: string | undefined;
   readonly exitsWithParent: boolean;
+  readonly providesRedisServer: boolean;
   /** The names and templates of `--env`. */
   readonly variables: readonly (readonly string[])[];
   readonly warnings: readonly string[];
@@ -115,12 +116,13 @@ export function parseRunOptions(args: readonly string[]): RunOptions {
     );
   if (has('private') && directives.dir === undefined)
     throw new UsageError('--private needs --dir.');
-  const folderUse = directives.dir === undefined ? {} : useOfFolder(directives, has, warnings);
+  const isShared = directives.dir === undefined ? undefined : !has('private');
+  if (isShared) prepareSharing(directives, has('appendonly'));
 
   const options = Object.entries({
     'http-port': has('ui') ? 'any' : undefined,
     ...directives,
-    files: folderUse.isShared === false || undefined,
+    files: isShared === false || undefined,
     clock,
     startMs: list.number('start-ms', 0, Number.MAX_SAFE_INTEGER),
     dataFile: list.text('data-file'),
@@ -137,10 +139,11 @@ export function parseRunOptions(args: readonly string[]): RunOptions {
       options: Object.fromEntries(options),
       hasCommand: true,
       dataFileRuns: dataFileRunsOf(list),
-      ...folderUse,
+      isShared,
     },
     addressesFile: list.text('addresses-file'),
     exitsWithParent: has('exit-with-parent'),
+    providesRedisServer: has('redis-server'),
     variables: list.all
       .filter(([name]) => name === 'env')
       .flatMap(([, ...values]) => values.map((value) => value.split(/=(.*)/s, 2))),
@@ -186,29 +189,14 @@ function readDirectives(
   return { directives: options, warnings };
 }
 
-/** Decides whether the server of a folder is shared, and whether it saves without being told to. */
-function useOfFolder(
-  directives: CreateServerOptions,
-  has: (option: string) => boolean,
-  warnings: string[],
-): Pick<Plan, 'isShared' | 'keepsData'> {
-  if (has('private')) return { isShared: false };
-  const { appendonly, dir, save } = directives;
-  const isForTests = has('test-controls');
-  const canWrite = isWritable(dir!);
-  if (writerOf(directives) || (appendonly === undefined && (canWrite || !isForTests))) {
-    if (isForTests && !has('data-file-runs'))
-      warnings.push(
-        `The server of ${dir} is shared, keeps its data, and is seeded only once. For a fixture, add --private.`,
-      );
-    return { isShared: true };
-  }
-  const isShared = canWrite && !isForTests;
-  // A stock redis.conf has `appendonly no`, and relies on Redis's default save points.
-  if (isShared && save === undefined && !has('appendonly')) return { isShared, keepsData: true };
-  const advice = canWrite ? 'To keep the data, add --appendonly yes.' : 'It is read-only.';
-  warnings.push(`Nothing is saved in ${dir}. ${advice}`);
-  return { isShared };
+/** @throws UsageError */
+function prepareSharing(directives: CreateServerOptions, isAofOption: boolean): void {
+  const { appendonly, dir } = directives;
+  if (!isWritable(dir!))
+    throw new UsageError(`${dir} is read-only. To load it as a fixture, add --private.`);
+  // A redis.conf without an AOF relies on Redis's default save points.
+  if (appendonly === 'no' && !isAofOption)
+    directives.save ??= DIRECTIVES.save.default.map((p) => `${p.seconds} ${p.changes}`).join(' ');
 }
 
 /** A missing folder counts, because it is created. */

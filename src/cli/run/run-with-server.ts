@@ -8,19 +8,21 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { startControlled } from '../../library/controls/controlled-server.js';
+import { DataFolder } from '../../library/data-folder.js';
 import { setVariables } from '../../library/environment.js';
 import { FORM_DEFAULTS } from '../../library/form-defaults.js';
 import { keepAwake } from '../../library/keep-awake.js';
 import {
   controlUrl,
   DRAIN_MS,
+  type Plan,
   type RunServer,
   testVariables,
 } from '../../library/remote/descriptor.js';
 import { joinDirectory } from '../../library/remote/directory.js';
-import { announcePrivateServer } from '../../library/remote/private-servers.js';
 import { forgetWarnings } from '../../library/remote/run-warnings.js';
 import { clearTimeout, setTimeout } from '../../platform/timers.js';
+import { ConfigError } from '../../server/config/config-error.js';
 import { writeAddresses } from '../addresses-file.js';
 import { onParentExit } from '../parent-watch.js';
 import { COPY_WINDOW_MS } from '../repeated-signal.js';
@@ -28,6 +30,7 @@ import { UsageError } from '../usage-error.js';
 import { exitLike, type Outcome, runChild, wasSignaled } from './child.js';
 import { likelyCauses, missedText } from './missed-server.js';
 import { parseRunOptions, RUN_HELP, type RunOptions } from './options.js';
+import { putRedisServerOnPath } from './redis-server-path.js';
 import { say } from './say.js';
 import { Workers } from './workers.js';
 
@@ -52,6 +55,9 @@ export async function runWithServer(args: readonly string[], hasCommand: boolean
     );
   const options = parseRunOptions(own);
   if (!hasCommand && options.variables.length > 0) throw new UsageError('--env needs a command.');
+  if (!hasCommand && options.providesRedisServer)
+    throw new UsageError('--redis-server needs a command.');
+  if (options.providesRedisServer) putRedisServerOnPath();
   const stopped = hasCommand
     ? undefined
     : new Promise((done) => process.on('SIGINT', done).on('SIGTERM', done));
@@ -88,7 +94,6 @@ async function start(given: RunOptions, hasCommand: boolean): Promise<RunServer>
       ? joinDirectory(plan, say)
       : startControlled(plan, { writesLog, onWarning }));
     const { descriptor } = server;
-    if (plan.isShared === false && !hasCommand) announcePrivateServer(dir!);
     if (hasCommand && isatty(2))
       say(`The server is at ${descriptor.url.replace(/\w+:[^/]*@|\?.*/, '')}`);
     if (plan.isShared && writesLog)
@@ -99,23 +104,26 @@ async function start(given: RunOptions, hasCommand: boolean): Promise<RunServer>
     return server;
   } catch (error) {
     await server?.close();
-    const { message } = error as Error;
-    const isLogInDir =
-      dir &&
-      logfile &&
-      !isAbsolute(logfile) &&
-      message.startsWith('ENOENT') &&
-      message.includes(normalize(logfile));
-    throw new UsageError(
-      isLogInDir ? `${message}. A relative --logfile starts at --dir.` : message,
-    );
+    const hint = hintFor(error as Error, plan);
+    throw new UsageError((error as Error).message + (hint === undefined ? '' : `. ${hint}`));
   }
+}
+
+function hintFor(error: Error, { options }: Plan): string | undefined {
+  const { dir, logfile } = options;
+  if (!dir) return undefined;
+  const isInSeed = error instanceof ConfigError && error.directive === 'dataFile' && error.line;
+  if (isInSeed && new DataFolder(options).hasRdb)
+    return `If ${dir} was saved with that file's data, add --data-file-runs once.`;
+  const { message } = error;
+  const isLog = logfile && message.startsWith('ENOENT') && message.includes(normalize(logfile));
+  return isLog && !isAbsolute(logfile) ? 'A relative --logfile starts at --dir.' : undefined;
 }
 
 async function runCommand(
   command: readonly string[],
   server: RunServer,
-  { variables }: RunOptions,
+  { providesRedisServer, variables }: RunOptions,
   prefix: readonly string[],
 ): Promise<Outcome> {
   const standard = testVariables(server.descriptor);
@@ -127,7 +135,7 @@ async function runCommand(
   const { port } = server.descriptor;
   const before = await server.connections();
   const warnIfMissed = async (isLast: boolean) => {
-    if ((await server.connections()) !== before) return;
+    if (providesRedisServer || (await server.connections()) !== before) return;
     const causes = await likelyCauses(port);
     if (isLast || causes.length > 0) say(missedText(port, causes));
   };

@@ -9,8 +9,8 @@
 import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { orNone } from '../../platform/or-none.js';
 import { statFields } from '../../platform/processes.js';
+import { trySystem } from '../../platform/try-system.js';
 
 const IS_LINUX = process.platform === 'linux';
 const PS_LIMITS = { timeout: 3000, maxBuffer: 64 * 1024 * 1024 };
@@ -44,7 +44,7 @@ export class Workers {
 
   /** Whether any of them may have a connection. True if the system does not list its processes. */
   mayBeConnected(): boolean {
-    const all = new Map(orNone(listProcesses).map((one) => [one.pid, one]));
+    const all = new Map(trySystem(listProcesses)?.map((one) => [one.pid, one]));
     const self = all.get(process.pid);
     if (self === undefined) return true;
     const isOrphan = ({ group, parent, session }: Process) =>
@@ -77,10 +77,10 @@ function listProcesses(): Process[] {
 
 /** @returns nothing if the process has ended */
 function fromProc(pid: number): Process[] {
-  const fields = orNone(() => statFields(`/proc/${pid}/stat`));
+  const fields = trySystem(() => statFields(`/proc/${pid}/stat`)) ?? [];
   const [state, parent, group, session] = fields;
   if (state === undefined || state === 'Z') return [];
-  const environment = () => [readFileSync(`/proc/${pid}/environ`)];
+  const environment = () => readFileSync(`/proc/${pid}/environ`);
   return [
     {
       pid,
@@ -88,7 +88,7 @@ function fromProc(pid: number): Process[] {
       group: Number(group),
       session: Number(session),
       startTicks: Number(fields[START_FIELD]),
-      hasInEnvironment: (text) => orNone(environment).some((bytes) => bytes.includes(text)),
+      hasInEnvironment: (text) => trySystem(environment)?.includes(text) ?? false,
     },
   ];
 }

@@ -164,8 +164,7 @@ export class ControlledServer implements ControlOwner, RunServer {
     if (exclusive)
       throw new Error(`A second server cannot have the same ${exclusive}. Remove that option.`);
     for (const name of PORTS) if (Number(options[name]) > 0) options[name] = 'any';
-    const reading = { ...plan, options, keepsData: false };
-    const server = await new ControlledServer(reading, context, root).start();
+    const server = await new ControlledServer({ ...plan, options }, context, root).start();
     root.created.add(server);
     root.createdCount++;
     server.closeAfter(lease);

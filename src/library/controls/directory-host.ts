@@ -10,8 +10,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeDisk } from '../../persistence/disk.js';
 import { LockClaim, unusableLockText } from '../../persistence/lock-claim.js';
 import { LockFile } from '../../persistence/lock-file.js';
-import { orNone } from '../../platform/or-none.js';
 import { stackOf } from '../../platform/stack-trace.js';
+import { trySystem } from '../../platform/try-system.js';
 import { silentLog } from '../../server/log/silent-log.js';
 import { FORM_DEFAULTS } from '../form-defaults.js';
 import { keepAwake } from '../keep-awake.js';
@@ -89,8 +89,8 @@ async function serve({ dir, fingerprint, plan }: DirectoryData): Promise<void> {
 
 /** If the folder has been deleted and created again, the address file is another server's. */
 function unpublish(path: string): void {
-  const [pid] = orNone(() => [JSON.parse(readFileSync(path, 'utf8')).pid]);
-  if (pid === process.pid) rmSync(path, { force: true });
+  const file = trySystem(() => JSON.parse(readFileSync(path, 'utf8')), SyntaxError);
+  if (file?.pid === process.pid) rmSync(path, { force: true });
 }
 
 function rotate(logfile: string): void {

@@ -25,9 +25,7 @@ export interface Plan {
   readonly hasCommand?: boolean;
   /** Whether it is the server of a shared folder. False for a private one, as with `--private`. */
   readonly isShared?: boolean;
-  /** Whether the shared folder keeps its data even without `appendonly` and `save`. */
-  readonly keepsData?: boolean;
-  /** When the initial data runs in a folder. Without it, that depends on the folder and the options. */
+  /** When the initial data runs. The default is `once` for a server that saves, and otherwise `always`. */
   readonly dataFileRuns?: 'always' | 'once' | undefined;
 }
 
@@ -84,7 +82,8 @@ export function testVariables(descriptor: Descriptor): Variables {
 
 /** The TCP ports on which the server, or the nodes of the deployment, serve clients. */
 export function clientPorts(descriptor: Descriptor): number[] {
-  return (descriptor.nodes ?? [descriptor]).flatMap(({ port, tlsPort }) => [port, tlsPort]);
+  const servers = descriptor.nodes ?? [descriptor];
+  return servers.flatMap(({ port, tlsPort }) => [port, tlsPort]).filter((port) => port !== 0);
 }
 
 /** @returns undefined if no setup has run */

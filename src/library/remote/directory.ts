@@ -18,7 +18,6 @@ import { ControlConnection } from './connection.js';
 import type { Descriptor, Plan, RunServer } from './descriptor.js';
 import { type ErrorFields, reviveError } from './errors.js';
 import { expectPortable, hostEnvironment, hostProgram } from './host-program.js';
-import { privateServerWarning } from './private-servers.js';
 
 export const ADDRESS_FILE_VERSION = 1;
 const POLL_MS = 10;
@@ -37,11 +36,11 @@ export interface DirectoryData {
 export interface AddressFile extends Omit<DirectoryData, 'plan'> {
   readonly version: number;
   readonly pid: number;
-  /** The same under every path to the directory, and another in a copy. 0.5.0 has none. */
-  readonly dirId?: string;
+  /** The same under every path to the directory, and another in a copy. */
+  readonly dirId: string | undefined;
   readonly descriptor: Descriptor;
   /** What the server has logged as warnings while it started. */
-  readonly warnings?: readonly string[];
+  readonly warnings: readonly string[];
 }
 
 export function addressPath(dir: string): string {
@@ -60,8 +59,6 @@ export async function joinDirectory(
   mkdirSync(path!, { recursive: true });
   const dir = realpathSync(path!);
   const options = withDefaults(FORM_DEFAULTS.shared, { ...given, dir });
-  const apart = privateServerWarning(dir);
-  if (apart !== undefined) warn(apart);
   // Any user can open the web UI.
   const wantsUi = given['http-port'] === 'any';
   if (wantsUi) delete given['http-port'];
@@ -77,19 +74,15 @@ export async function joinDirectory(
     warn(
       `The server of ${dir} is already running with other options. To apply the new options, end all commands and programs that use it.`,
     );
-  for (const warning of file.warnings ?? []) warn(warning);
-  if (
-    given.dataFile !== undefined &&
-    dataFileRuns !== 'always' &&
-    (plan.keepsData || writerOf(options))
-  ) {
-    const { changedSeedWarning } = await import('../seed-record.js');
-    const warning = changedSeedWarning(dir, given.dataFile);
+  for (const warning of file.warnings) warn(warning);
+  if (given.dataFile !== undefined && dataFileRuns !== 'always' && writerOf(options)) {
+    const { seedWarning } = await import('../seed-record.js');
+    const warning = seedWarning(dir, given.dataFile);
     if (warning !== undefined) warn(warning);
   }
   const { link } = connection;
   let { descriptor } = file;
-  // A server that has ended, or is of an earlier release, does not answer these.
+  // A server that has ended does not answer these.
   const ask = (name: string) => connection.request([name]).catch(() => undefined);
   if (wantsUi && !descriptor.webUrl) {
     const webUrl = String((await ask('UI')) ?? '');

@@ -19,7 +19,7 @@ type Classes = Readonly<Record<string, new (...args: never[]) => Error>>;
 
 /** The errors that have no fields of their own. */
 const PLAIN: Classes = { TypeError, RangeError };
-const ALL: Classes = { ...PLAIN, ConfigError, ListenError, TlsConfigError };
+const ALL: Classes = { ...PLAIN, ConfigError, ListenError, LoadError, TlsConfigError };
 const REPLY = /^RESPD (?:(\w+Error|Error(?= \())(?: \((\w+)\))?: )?(.*)/s;
 
 export function describeError(error: Error): ErrorFields {
@@ -27,8 +27,7 @@ export function describeError(error: Error): ErrorFields {
 }
 
 export function reviveError(fields: ErrorFields): Error {
-  // A LoadError has no name of its own.
-  return errorWith(fields, fields.code === 'LOAD_FAILED' ? LoadError : ALL[fields.name]);
+  return errorWith(fields, ALL[fields.name]);
 }
 
 export function errorText({ code, message, name }: ErrorFields): string {

@@ -7,24 +7,36 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { warnApplication } from '../../platform/guarded.js';
-import { orNone } from '../../platform/or-none.js';
+import { trySystem } from '../../platform/try-system.js';
 import type { Descriptor } from './descriptor.js';
 
-/** @param run the first server of the run */
-export function warnOncePerRun(run: Descriptor, code: string, message: string): void {
+/**
+ * @param run the first server of the run, if there is one yet
+ * @param options `subject` tells apart the warnings of one code
+ */
+export function warnOncePerRun(
+  run: Descriptor | undefined,
+  message: string,
+  { code, subject = '' }: { code: string; subject?: string },
+): void {
+  if (run === undefined || isFirst(run, code + encodeURIComponent(subject)))
+    warnApplication(`${message} See docs/existing-suites.md in the respd package.`, code);
+}
+
+function isFirst(run: Descriptor, name: string): boolean {
   try {
     mkdirSync(folderOf(run), { recursive: true });
-    writeFileSync(join(folderOf(run), code), '', { flag: 'wx' });
+    writeFileSync(join(folderOf(run), name), '', { flag: 'wx' });
+    return true;
   } catch (error) {
     // Without a temporary directory, each worker warns.
-    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return;
+    return (error as NodeJS.ErrnoException).code !== 'EEXIST';
   }
-  warnApplication(message, code);
 }
 
 /** Called by the owner of the server after a run. */
 export function forgetWarnings(run: Descriptor): void {
-  orNone(() => [rmSync(folderOf(run), { recursive: true, force: true })]);
+  trySystem(() => rmSync(folderOf(run), { recursive: true, force: true }));
 }
 
 function folderOf({ secret }: Descriptor): string {

@@ -3,9 +3,9 @@ import { threadId } from 'node:worker_threads';
 import { type CreateServerOptions, expectOptions, givenOptions } from '../own-options.js';
 import { SETUP_SERVER, takeDateBack } from '../testing/moved-date.js';
 import { createSibling } from './connection.js';
+import { guardConnections, useServer } from './connection-guard.js';
 import { currentDescriptor, type Hosted, type Plan } from './descriptor.js';
 import { needsCallersThread } from './host-program.js';
-import { useServer } from './other-servers.js';
 import { forgetWarnings } from './run-warnings.js';
 import { startThread } from './thread.js';
 
@@ -39,6 +39,7 @@ async function startHere(plan: Plan): Promise<Hosted> {
  * @throws the errors of `createServer`
  */
 export async function setupTestServer(options: CreateServerOptions = {}): Promise<void> {
+  guardConnections();
   if (!claim('RESPD_TEST_OWNER')) return;
   const { descriptor } = await startForTests(options);
   useServer(descriptor);
@@ -47,6 +48,7 @@ export async function setupTestServer(options: CreateServerOptions = {}): Promis
 
 /** Gives this test file a new server from the host that the environment names. */
 export async function isolate(): Promise<void> {
+  guardConnections();
   if (!claim('RESPD_ISOLATE_OWNER')) return;
   // A worker may run one file after another.
   const worker = globalThis as { respdIsolation?: { root: Hosted['descriptor']; hosted?: Hosted } };

@@ -1,10 +1,11 @@
 /** `spawnServer`, `spawnCluster` and `spawnSentinels`: hosts in threads of their own, and the handles to them. */
+import { markOwnPorts } from '../../platform/connect-hooks.js';
 import type { CreateClusterOptions, CreateSentinelsOptions } from '../deployments/types.js';
 import type { CreateServerOptions } from '../own-options.js';
 import { inspectAs, shownAddresses } from '../summaries.js';
 import { takeDateBack } from '../testing/moved-date.js';
 import { clusterHandle, sentinelsHandle } from './deployment-handles.js';
-import type { Hosted } from './descriptor.js';
+import { clientPorts, type Hosted } from './descriptor.js';
 import { serverHandle } from './handle.js';
 import { startThread } from './thread.js';
 import type { SpawnedCluster, SpawnedSentinels, SpawnedServer } from './types.js';
@@ -18,12 +19,16 @@ export async function spawnServer(options: CreateServerOptions = {}): Promise<Sp
 }
 
 export function closableHandle(hosted: Hosted): SpawnedServer {
-  const handle = { ...serverHandle(() => hosted.descriptor, hosted), ...closingOf(hosted) };
+  const handle = { ...serverHandle(() => hosted.descriptor, hosted), ...lifetimeOf(hosted) };
   return inspectAs(handle, 'SpawnedServer', () => shownAddresses(hosted.descriptor));
 }
 
-function closingOf(hosted: Hosted): Pick<SpawnedServer, 'close' | typeof Symbol.asyncDispose> {
+/** Until it is closed, the guard of a runner's setup lets tests connect to the server. */
+function lifetimeOf(hosted: Hosted): Pick<SpawnedServer, 'close' | typeof Symbol.asyncDispose> {
+  const ports = clientPorts(hosted.descriptor);
+  markOwnPorts(ports);
   const close = () => {
+    markOwnPorts(ports, false);
     takeDateBack(hosted);
     return hosted.close();
   };
@@ -33,7 +38,7 @@ function closingOf(hosted: Hosted): Pick<SpawnedServer, 'close' | typeof Symbol.
 /** Like `createCluster`, in a thread of its own. */
 export async function spawnCluster(options: CreateClusterOptions = {}): Promise<SpawnedCluster> {
   const hosted = await startThread({ kind: 'cluster', options });
-  return Object.assign(clusterHandle(hosted.descriptor, hosted), closingOf(hosted));
+  return Object.assign(clusterHandle(hosted.descriptor, hosted), lifetimeOf(hosted));
 }
 
 /** Like `createSentinels`, in a thread of its own. */
@@ -41,5 +46,5 @@ export async function spawnSentinels(
   options: CreateSentinelsOptions = {},
 ): Promise<SpawnedSentinels> {
   const hosted = await startThread({ kind: 'sentinels', options });
-  return Object.assign(sentinelsHandle(hosted.descriptor, hosted), closingOf(hosted));
+  return Object.assign(sentinelsHandle(hosted.descriptor, hosted), lifetimeOf(hosted));
 }

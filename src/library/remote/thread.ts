@@ -9,7 +9,7 @@ import { warnApplication } from '../../platform/guarded.js';
 import { isTestProcess } from '../../platform/test-process.js';
 import type { Log } from '../../server/api/log.js';
 import { logOfCaller } from '../caller-log.js';
-import { writerOf } from '../own-options.js';
+import { hasFiles } from '../own-options.js';
 import type { Descriptor, Hosted, Plan } from './descriptor.js';
 import { type ErrorFields, reviveError } from './errors.js';
 import { expectPortable, hostEnvironment, hostProgram } from './host-program.js';
@@ -69,7 +69,8 @@ export async function startThread(plan: Plan): Promise<Hosted> {
     process.once('exit', listener);
     void exited.then(() => process.off('exit', listener));
   };
-  if (writerOf(options) !== undefined) atExit(() => closeNow(worker, end));
+  // It saves its data, or deletes the temporary files beside its fixture.
+  if (hasFiles(options)) atExit(() => closeNow(worker, end));
   if (options.tls) {
     // A thread that ends with the process cannot delete its temporary certificate.
     atExit(() => rmSync(dirname(descriptor.caFile), { recursive: true, force: true }));

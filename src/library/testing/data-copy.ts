@@ -133,10 +133,9 @@ export function flush(direct: DirectCommands): void {
   for (const { index } of usedDatabases(direct.server)) direct.run(['FLUSHDB'], index);
 }
 
-/** Like `flush`, and deletes the function libraries too, unless the configuration keeps them. */
+/** Like `flush`, and deletes the function libraries too. */
 export function clear(direct: DirectCommands): void {
   flush(direct);
-  if (direct.server.config.values['test-reset-keeps-functions']) return;
   if ((direct.run(['FUNCTION', 'LIST']) as unknown[]).length > 0) direct.run(['FUNCTION', 'FLUSH']);
 }
 

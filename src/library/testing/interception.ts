@@ -98,11 +98,8 @@ export class Interception implements Interceptor {
     if (this.isPaused) return 'postponed';
     if (command.has(Trait.TestControl) || isWebUi(client)) return pass();
     const isRecorded = this.recorded !== undefined && !command.has(Trait.Handshake);
-    const asText = this.server.config.values['test-record-as-text'];
     const words = isRecorded
-      ? Array.from({ length: args.count }, (_, i) =>
-          asText ? args.utf8(i) : recordedWord(args.view(i)),
-        )
+      ? Array.from({ length: args.count }, (_, i) => recordedWord(args.view(i)))
       : undefined;
     const rules = [...this.rules];
     if (rules.some(({ hanging }) => hanging.has(client))) return 'postponed';

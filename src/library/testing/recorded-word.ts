@@ -1,20 +1,9 @@
-/**
- * The form of an argument in a recording. Recordings are typed as strings, but text would lose the bytes
- * of a binary argument. So that is a Buffer, which also has the methods that only strings have.
- */
-
+/** The form of an argument in a recording. */
 import { isUtf8 } from 'node:buffer';
 import { ownBytes } from '../../datastructs/memory/own-bytes.js';
 
-/** These convert `this` to a string. They are not enumerable, so the Buffer still equals a plain one. */
-const STRING_METHODS: PropertyDescriptorMap = Object.fromEntries(
-  Object.entries(Object.getOwnPropertyDescriptors(String.prototype)).filter(
-    ([name]) => !(name in Buffer.prototype),
-  ),
-);
-
+/** A binary argument is a Buffer, because text would lose its bytes. As for replies, the declared type omits that case. */
 export function recordedWord(bytes: Uint8Array): string {
   const copy = ownBytes(bytes);
-  const word: unknown = isUtf8(copy) ? String(copy) : Object.defineProperties(copy, STRING_METHODS);
-  return word as string;
+  return isUtf8(copy) ? String(copy) : (copy as unknown as string);
 }

@@ -102,6 +102,8 @@ const FORGOTTEN: ReadonlySet<string> = new Set([
   'list-max-ziplist-entries',
   'list-max-ziplist-value',
   'lua-replicate-commands',
+  'test-record-as-text',
+  'test-reset-keeps-functions',
 ]);
 
 /** A line and its source. */

@@ -21,12 +21,6 @@ import { IoThread } from './io-thread.js';
 const DEATHS_MAX = 3;
 const DEATHS_PERIOD_MS = 60_000;
 
-/** Whether this version of Node.js can transfer a socket to another thread. */
-export function handsOverSockets(version: string): boolean {
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  return major > 26 || (major === 26 && minor >= 6);
-}
-
 export class IoThreads implements SocketThreads {
   private readonly threads = new Set<IoThread>();
   private starting: Promise<unknown> = Promise.resolve();
@@ -43,10 +37,9 @@ export class IoThreads implements SocketThreads {
   }
 
   async start(count: number): Promise<void> {
-    if (!IS_NODE || process.platform === 'win32' || !handsOverSockets(process.versions.node)) {
+    if (!IS_NODE || process.platform === 'win32') {
       this.parts.log.warning(
-        `io-threads ${count} needs Node.js 26.6 or later, and not Windows. ` +
-          'One thread serves all clients.',
+        `io-threads ${count} needs Node.js, and not Windows. One thread serves all clients.`,
       );
       return;
     }

@@ -53,7 +53,7 @@ function accepts(host: string, port: number): Promise<boolean> {
       socket.destroy();
       resolve(isAccepted);
     };
-    // respd/redirect may have changed the target, and a socket can connect to itself.
+    // A test setup's redirect may have changed the target, and a socket can connect to itself.
     socket.on('connect', () => end(socket.remotePort === port && socket.localPort !== port));
     socket.on('error', () => end(false)).on('timeout', () => end(false));
   });

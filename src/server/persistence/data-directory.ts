@@ -14,7 +14,7 @@ import { existsSync, openSync, readlinkSync, realpathSync } from 'node:fs';
 import { sep } from 'node:path';
 import type { Disk } from '../../persistence/disk.js';
 import { closeFile } from '../../persistence/file-system.js';
-import { orNone } from '../../platform/or-none.js';
+import { trySystem } from '../../platform/try-system.js';
 import type { Log } from '../api/log.js';
 import type { Config } from '../config/config.js';
 import type { Cron } from '../cron.js';
@@ -159,7 +159,7 @@ export class DataDirectory {
 
 /** The kernel's name for an open file; undefined without /proc. */
 function linkOf(fd: number): string | undefined {
-  return orNone(() => [readlinkSync(`/proc/self/fd/${fd}`)])[0];
+  return trySystem(() => readlinkSync(`/proc/self/fd/${fd}`));
 }
 
 function isDeletedLink(link: string | undefined): boolean {

@@ -5,8 +5,8 @@
 import { join } from 'node:path';
 import type { Disk } from '../../persistence/disk.js';
 import { LogThrottle } from '../../platform/log-throttle.js';
-import { orNone } from '../../platform/or-none.js';
 import { dateNow } from '../../platform/timers.js';
+import { trySystem } from '../../platform/try-system.js';
 import { type OwnCopies, ownCopiesText } from '../../text/own-copies.js';
 import type { SideCopy } from '../../text/side-copies.js';
 import { namesFullDisk } from '../../text/system-error.js';
@@ -73,7 +73,7 @@ export class DiskCopies {
     let bytes = 0;
     for (const file of paths.flatMap((path) => this.filesIn(join(config.values.dir, path)))) {
       const id = disk.fileId?.(file) ?? file;
-      if (!seen.has(id)) bytes += orNone(() => [disk.sizeOf(file)])[0] ?? 0;
+      if (!seen.has(id)) bytes += trySystem(() => disk.sizeOf(file)) ?? 0;
       seen.add(id);
     }
     return bytes;
@@ -81,23 +81,25 @@ export class DiskCopies {
 
   private filesIn(path: string, depth = 0): string[] {
     const { disk } = this.parts;
-    return orNone(() => {
+    const files = trySystem(() => {
       if (disk.isFile(path)) return [path];
       if (depth === DEPTH_MAX) return [];
       return disk.list(path).flatMap((name) => this.filesIn(join(path, name), depth + 1));
     });
+    return files ?? [];
   }
 
   private leftoversIn(folder: string): string[] {
     const { config, disk } = this.parts;
     const path = join(config.values.dir, folder);
-    return orNone(() =>
+    const leftovers = trySystem(() =>
       disk
         .list(path)
         .filter((name) => name.startsWith('temp-'))
         .filter((name) => disk.changedMs(join(path, name)) < this.startedMs)
         .map((name) => join(folder, name)),
     );
+    return leftovers ?? [];
   }
 
   /**

@@ -94,6 +94,7 @@ describe('a config file', () => {
   });
 
   it('still accepts three obsolete directives', () => {
+    load('test-record-as-text yes\ntest-reset-keeps-functions yes\n');
     load('list-max-ziplist-entries 5\nlist-max-ziplist-value 5\nlua-replicate-commands yes\n');
   });
 

@@ -1,4 +1,4 @@
-/** Tests `io-threads`, which needs Node.js 26.6 or later. */
+/** Tests `io-threads`. */
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';

@@ -160,15 +160,6 @@ export const generalDirectives = {
       'With test controls, each ID that XADD generates is above all earlier ones, even after a reset.',
     hidden: true,
   }),
-  'test-record-as-text': yesNo('no', {
-    about:
-      'A recording of commands in a test holds only text. Bytes that are not valid UTF-8 become U+FFFD.',
-    hidden: true,
-  }),
-  'test-reset-keeps-functions': yesNo('no', {
-    about: 'RESPD RESET and reset() keep function libraries, unless they restore initial data.',
-    hidden: true,
-  }),
   'test-reset-keeps-loaded-data': yesNo('no', {
     about:
       'RESPD RESET and reset() return to the RDB file or AOF that the server first loaded, with the initial data on top.',

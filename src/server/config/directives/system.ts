@@ -9,7 +9,7 @@ export const systemDirectives = {
     about:
       'The number of threads that serve clients. The main thread runs commands, and the others ' +
       'read and write sockets.',
-    note: 'A value above 1 requires Node.js 26.6 or later, and is not supported on Windows.',
+    note: 'A value above 1 is not supported on Windows.',
     immutable: true,
   }),
   'io-threads-do-reads': yesNo('no', {

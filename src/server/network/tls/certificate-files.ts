@@ -2,7 +2,7 @@
 import { type BigIntStats, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { statInBackground } from '../../../persistence/background-stat.js';
-import { orNone } from '../../../platform/or-none.js';
+import { trySystem } from '../../../platform/try-system.js';
 import type { DirectiveName, DirectiveValues } from '../../config/directives/index.js';
 import { hashedFiles } from './pem-files.js';
 
@@ -26,7 +26,8 @@ export class CertificateFiles {
   see(values: DirectiveValues): void {
     const configured = pathsOf(values).map(statOf);
     const directory = values['tls-ca-cert-dir'];
-    this.authorities = directory ? orNone(() => hashedFiles(resolve(values.dir, directory))) : [];
+    this.authorities =
+      (directory && trySystem(() => hashedFiles(resolve(values.dir, directory)))) || [];
     this.seen = stateOf([...configured, ...this.authorities.map(statOf)]);
   }
 
@@ -55,7 +56,7 @@ function pathsOf(values: DirectiveValues): string[] {
 
 /** An error is reported when the file is loaded. */
 function statOf(path: string): BigIntStats | undefined {
-  return orNone(() => [statSync(path, { bigint: true })])[0];
+  return trySystem(() => statSync(path, { bigint: true }));
 }
 
 /** The ctime shows that an unreadable file has got a new owner or mode. */

@@ -20,7 +20,7 @@ import type { Manifest } from '../../../persistence/aof/manifest.js';
 import type { ManifestStore } from '../../../persistence/aof/manifest-store.js';
 import type { Disk } from '../../../persistence/disk.js';
 import { readSmallFile, writeAll } from '../../../persistence/small-file.js';
-import { orNone } from '../../../platform/or-none.js';
+import { trySystem } from '../../../platform/try-system.js';
 import { systemErrorText } from '../../../text/system-error.js';
 import type { Config } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
@@ -58,7 +58,7 @@ export class AbandonedFile {
   }
 
   get hasRecord(): boolean {
-    return orNone(() => [this.parts.disk.isFile(this.path)])[0] ?? false;
+    return trySystem(() => this.parts.disk.isFile(this.path)) ?? false;
   }
 
   /** At the start: the file that an earlier server has abandoned. The record of a changed one is deleted. */

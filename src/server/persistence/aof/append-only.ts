@@ -1,8 +1,9 @@
 /** Combines the AOF itself (aof.ts), its rewrites (rewriter.ts) and its supervisor, behind `AppendOnlyApi`. */
 import { randomBytes } from 'node:crypto';
+import { AofError } from '../../../persistence/aof/aof-error.js';
 import type { Manifest } from '../../../persistence/aof/manifest.js';
 import type { LockFileParts } from '../../../persistence/lock-file.js';
-import { orNone } from '../../../platform/or-none.js';
+import { trySystem } from '../../../platform/try-system.js';
 import type { AppendOnlyApi, RewriteRequest } from '../../api/append-only.js';
 import type { ClientApi } from '../../api/client.js';
 import { DataLocks } from '../data-locks.js';
@@ -104,7 +105,7 @@ export class AppendOnly implements AppendOnlyApi {
     const { isDoubted, side } = this.parts;
     const store = this.file.folder.storeIn(undefined);
     // Without a readable manifest, there is no AOF to keep.
-    const [manifest] = orNone(() => [store.load()]);
+    const manifest = trySystem(() => store.load(), AofError);
     if (manifest === undefined || manifest.isEmpty) return;
     if (this.supervisor.isReplaced()) side.keepAof('foreign_aof', store, manifest);
     else if (isDoubted(manifest)) side.keepAof('before_rewrite', store, manifest);

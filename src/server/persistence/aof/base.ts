@@ -10,7 +10,7 @@ import type { BaseFormat } from '../../../persistence/aof/manifest.js';
 import type { Disk } from '../../../persistence/disk.js';
 import { SaveError, saveRdbFile } from '../../../persistence/rdb/save-file.js';
 import type { SnapshotFormat } from '../../../persistence/snapshot/format.js';
-import { orNone } from '../../../platform/or-none.js';
+import { trySystem } from '../../../platform/try-system.js';
 import { systemErrorText } from '../../../text/system-error.js';
 import type { FinalSave } from '../rdb/final-save.js';
 import { type RdbSettingsParts, rdbFormat, rdbSettings } from '../rdb/settings.js';
@@ -99,9 +99,9 @@ export class AofBase implements BaseWriter {
   private isPartialCopy(path: string, bytes: number): boolean {
     const { disk } = this.parts;
     // A network volume may report an old size for a path, but not for a file that was just opened.
-    const [fd] = orNone(() => [disk.open(path, 'read')]);
+    const fd = trySystem(() => disk.open(path, 'read'));
     if (fd === undefined) return false;
-    const [size = bytes] = orNone(() => [disk.size(fd)]);
+    const size = trySystem(() => disk.size(fd)) ?? bytes;
     disk.close(fd);
     return size < bytes;
   }

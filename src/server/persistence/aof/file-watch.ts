@@ -8,11 +8,13 @@
  * Once a second the paths are looked up in the thread pool. Only if that finds a difference twice in
  * a row are the files inspected on the event loop, so whoever is moving them has a second to finish.
  */
+
+import { AofError } from '../../../persistence/aof/aof-error.js';
 import { type Manifest, manifestName } from '../../../persistence/aof/manifest.js';
 import type { ManifestStore } from '../../../persistence/aof/manifest-store.js';
 import type { AofWriter } from '../../../persistence/aof/writer.js';
 import type { Disk } from '../../../persistence/disk.js';
-import { orNone } from '../../../platform/or-none.js';
+import { trySystem } from '../../../platform/try-system.js';
 
 const CHECKS_BEFORE_INSPECTION = 2;
 
@@ -62,7 +64,7 @@ export class AofFileWatch {
     this.watched = files;
     this.parts = files?.manifest.parts.map(({ name }) => this.open(files.store, name)) ?? [];
     if (files === undefined) return;
-    this.storedMs = orNone(() => [this.changedMs(files.store)])[0] ?? 0;
+    this.storedMs = trySystem(() => this.changedMs(files.store)) ?? 0;
     this.manifestMs = this.storedMs;
   }
 
@@ -99,7 +101,7 @@ export class AofFileWatch {
     const changes = parts
       .map((part) => ({ name: part.name, state: this.stateOf(part, watched.store) }))
       .filter(({ state }) => state !== 'in place');
-    const [listed] = orNone(() => [watched.store.load()]);
+    const listed = trySystem(() => watched.store.load(), AofError);
     const isListed = namesOf(listed?.parts ?? []) === namesOf(parts);
     const change = changes.at(-1);
     if (change === undefined) {

@@ -11,7 +11,7 @@ import type { Digests } from '../../../persistence/aof/file-digest.js';
 import { Manifest } from '../../../persistence/aof/manifest.js';
 import { ManifestStore } from '../../../persistence/aof/manifest-store.js';
 import type { Storing } from '../../../persistence/aof/storing.js';
-import { orNone } from '../../../platform/or-none.js';
+import { trySystem } from '../../../platform/try-system.js';
 import { fileErrorText, systemErrorText } from '../../../text/system-error.js';
 import type { DataLocks } from '../data-locks.js';
 import type { AofChecksums, AofChecksumsParts } from './checksums.js';
@@ -53,7 +53,7 @@ export class AofFolder {
   /** The path of the AOF's last file that exists, whose permissions a new file inherits. */
   get lastFile(): string | undefined {
     const paths = this.manifest.parts.map(({ name }) => this.store.path(name));
-    return paths.findLast((path) => orNone(() => [this.parts.files.isFile(path)])[0]);
+    return paths.findLast((path) => trySystem(() => this.parts.files.isFile(path)));
   }
 
   /** Reloads the manifest from disk: `dir` may have changed, or files may have been put there. */

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import type { Disk } from '../../../persistence/disk.js';
-import { orNone } from '../../../platform/or-none.js';
+import { trySystem } from '../../../platform/try-system.js';
 
 interface Place {
   readonly dir: string;
@@ -17,13 +17,12 @@ const prefixOf = ({ appenddirname }: Place): string => `rescue-${appenddirname}-
 export function newRescueName(disk: Disk, place: Place): string {
   for (let number = 1; ; number++) {
     const name = prefixOf(place) + number;
-    const [isTaken] = orNone(() => [disk.isFolder(join(place.dir, name))]);
-    if (!isTaken) return name;
+    if (!trySystem(() => disk.isFolder(join(place.dir, name)))) return name;
   }
 }
 
 export function rescueNames(disk: Disk, place: Place): string[] {
-  const names = orNone(() => disk.list(place.dir));
+  const names = trySystem(() => disk.list(place.dir)) ?? [];
   return names.filter((name) => name.replace(/\d+$/, '') === prefixOf(place));
 }
 

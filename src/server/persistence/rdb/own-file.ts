@@ -9,7 +9,7 @@ import {
   type KnownFiles,
   type Replacement,
 } from '../../../persistence/rdb/replace-file.js';
-import { orNone } from '../../../platform/or-none.js';
+import { trySystem } from '../../../platform/try-system.js';
 import type { Config } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
 
@@ -43,9 +43,8 @@ export class OwnRdbFile {
   /** Takes the present file as the server's own. If it cannot be examined, its load reports that. */
   adopt(): void {
     const paths = [this.path, foreignCopyOf(this.path)];
-    [this.stamp, this.earlierCopy = ''] = orNone(() =>
-      paths.map((path) => this.disk.stampOf?.(path)),
-    );
+    [this.stamp, this.earlierCopy = ''] =
+      trySystem(() => paths.map((path) => this.disk.stampOf?.(path))) ?? [];
   }
 
   replaced(replacement: Replacement | undefined): void {

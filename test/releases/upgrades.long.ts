@@ -1,8 +1,5 @@
-/**
- * Uses of earlier releases that their own tests do not cover. Each release is built from git history. A
- * program runs on it first, which shows that it worked there, and then on today's package.
- */
-import { cpSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+/** What earlier releases have stored, and an upgrade under a running server. Each release is built from git history. */
+import { cpSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { distFile } from '../support/dist.js';
@@ -14,39 +11,6 @@ import { ServerProcess } from '../support/server-process.js';
 import { checkout, RELEASES } from './releases.js';
 
 const opened = new Opened();
-const LOAD = `await redis.function('LOAD', "#!lua name=a\\nredis.register_function('f', function() return 1 end)");`;
-const RECORD = `const recording = await server.record();
-  await redis.set('bull:1', Buffer.of(0x80));
-  const words = (await recording.commands()).flat();`;
-
-/** A title, a program, and the options that it needs today. Those are breaks, which CHANGELOG.md lists. */
-const PROGRAMS: Record<string, [string, string, object?][]> = {
-  '0.5.0': [
-    [
-      'filters a recording',
-      `${RECORD} equal(words.filter((w) => w.startsWith('bull:')), ['bull:1']);`,
-    ],
-    [
-      'compares a binary argument',
-      `${RECORD} equal(words[2], '\\ufffd');`,
-      { 'test-record-as-text': true },
-    ],
-    [
-      'calls a function after reset()',
-      `${LOAD} await server.reset(); equal(await redis.fcall('f', 0), 1);`,
-      { 'test-reset-keeps-functions': true },
-    ],
-  ],
-  '0.6.0': [
-    ['compares a binary argument', `${RECORD} equal(words[2], Buffer.of(0x80));`],
-    ['loads a function again after reset()', `${LOAD} await server.reset(); ${LOAD}`],
-    [
-      'finds no function after reset()',
-      `${LOAD} await server.reset(); await rejects(redis.fcall('f', 0));`,
-    ],
-  ],
-};
-
 const JSON_WRITES = [
   ...['JSON.SET l $ [1,2,3,4]', 'JSON.ARRTRIM l $ -2 -1'],
   ...['JSON.SET n $ {"a":1}', 'JSON.DEL n $.a', 'JSON.SET n $ {"b":2} NX'],
@@ -57,19 +21,6 @@ const JSON_READS = ['JSON.MGET l n e c t $', 'PEXPIRETIME t'];
 
 const node = (...args: string[]) =>
   execFileSync(process.execPath, args, { encoding: 'utf8', stdio: 'pipe' });
-
-function runProgram(library: string, code: string, options = {}): string {
-  const program = `(async () => {
-    const { deepStrictEqual: equal, rejects } = require('node:assert');
-    const server = await require(${JSON.stringify(library)}).spawnServer(${JSON.stringify(options)});
-    const redis = new (require('ioredis'))(server.url);
-    ${code}
-    await redis.quit();
-    await server.close();
-    console.log('done');
-  })()`;
-  return node('-e', program);
-}
 
 /** Sends commands to a server, and shuts it down. */
 async function repliesOf(server: ServerProcess, lines: string[]): Promise<string[]> {
@@ -85,25 +36,7 @@ describe.each(RELEASES)('release $version', ({ commit, version }) => {
   const path = checkout(commit);
   beforeAll(() => void node(path('scripts/build.mjs')));
 
-  for (const [title, code, options] of PROGRAMS[version] ?? []) {
-    test(`a program that ${title}`, () => {
-      expect(runProgram(path('dist/index.cjs'), code)).toBe('done\n');
-      expect(runProgram(distFile('index.cjs'), code, options)).toBe('done\n');
-    });
-  }
-
-  test('its folder of `respd run` keeps its data, also with a configuration file', () => {
-    const dir = opened.folder();
-    const file = join(opened.folder(), 'redis.conf');
-    writeFileSync(file, 'appendonly no\n');
-    const increment = ['--dir', dir, '--', 'sh', '-c', 'redis-cli -u "$REDIS_URL" INCR n'];
-    const counts = [node(path('dist/main.js'), 'run', ...increment)];
-    for (const args of [[], [file], []])
-      counts.push(node(distFile('main.js'), 'run', ...args, ...increment));
-    expect(counts.map(Number)).toEqual([1, 2, 3, 4]);
-  });
-
-  test.each(['copied', 'installed'])(
+  test.runIf(version === RELEASES[0].version).each(['copied', 'installed'])(
     "it saves after today's package is %s over it",
     async (how) => {
       const root = opened.folder();
