@@ -103,9 +103,8 @@ function warn(message: string | undefined, options: { code: string }): void {
 function expectUseOfDir(options: CreateServerOptions, folder: DataFolder): void {
   const { appendonly, dir, files, save } = options;
   const isAlone = typeof dir === 'string' && (appendonly ?? save ?? files) === undefined;
-  if (!isAlone || isOn(options[KEEPS_LOADED_DATA])) return;
+  if (!isAlone || folder.hasRdb || isOn(options[KEEPS_LOADED_DATA])) return;
   folder.expectNoOtherData(false);
-  if (folder.hasRdb) return;
   throw new ConfigError('CONFLICT', `there is no ${folder.rdbPath}, and nothing would be saved`, {
     directive: 'dir',
     hint: 'Add appendonly: true to keep the data there, or appendonly: false to save nothing.',

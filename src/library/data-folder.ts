@@ -34,7 +34,7 @@ export class DataFolder {
   }
 
   get hasRdb(): boolean {
-    return existsSync(this.rdbPath);
+    return trySystem(() => statSync(this.rdbPath).isFile()) ?? false;
   }
 
   /** Also true for the single file of Redis before 7.0. */

@@ -22,6 +22,7 @@ import type { HttpPort } from '../web/http-port.js';
 import { type Addresses, addressesOf, urlHost } from './addresses.js';
 import { advance, periodOf } from './advance.js';
 import { countClients, isPeer } from './client-counts.js';
+import { DataFolder } from './data-folder.js';
 import { bootEmbedded, type ServerContext } from './embedded-boot.js';
 import { ForeignFiles } from './foreign-files.js';
 import { keepAwake } from './keep-awake.js';
@@ -80,7 +81,7 @@ export class EmbeddedServer implements RespdServer {
   private readonly interception = new Interception();
   /** Set with `tls: true`. */
   private readonly certificate: TemporaryCertificate | undefined;
-  /** Set unless the server saves. */
+  /** Set if the server has a fixture, or no files. */
   private readonly foreignFiles: ForeignFiles | undefined;
   private isClosed = false;
   /** Whether the stopped server still stands for the files of a master or a group's member. Other replicas sync. */
@@ -95,8 +96,9 @@ export class EmbeddedServer implements RespdServer {
     private readonly context: ServerContext = {},
   ) {
     this.certificate = temporaryCertificateOf(options);
-    if (writerOf(options) === undefined)
-      this.foreignFiles = new ForeignFiles((kept, temporary) => this.warnOfWrite(kept, temporary));
+    const hasFixture = hasFiles(options) && !writerOf(options) && new DataFolder(options).hasRdb;
+    if (hasFixture || !hasFiles(options))
+      this.foreignFiles = new ForeignFiles(hasFixture, (...paths) => this.warnOfWrite(...paths));
     this.streamReaders = context.node?.streamReaders ?? new StreamReaders();
     summarizeAs(this, 'RespdServer', () => ({
       ...shownAddresses(this),

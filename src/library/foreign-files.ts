@@ -1,7 +1,7 @@
 /**
- * A server that does not save must not replace the data files that it has found: they are a fixture, or
- * belong to another program. If a client makes it write there, it uses temporary names in the same
- * directory. An AOF gets one even beside only an RDB file, because a later start would prefer that AOF.
+ * A server that does not save must not replace its fixture. One that loads no files must not replace those of the
+ * working directory either. If a client makes it write there, it uses temporary names in the same directory.
+ * Beside a fixture an AOF gets one too, because a later start would prefer that AOF.
  */
 import { randomUUID } from 'node:crypto';
 import { existsSync, rmSync } from 'node:fs';
@@ -23,7 +23,10 @@ export class ForeignFiles implements FileGuard {
   private readonly temporary = new Map<Directive, string>();
 
   /** @param onDiverted is called when a write first goes to a temporary file */
-  constructor(private readonly onDiverted: (kept: string, temporary: string) => void) {}
+  constructor(
+    private readonly hasFixture: boolean,
+    private readonly onDiverted: (kept: string, temporary: string) => void,
+  ) {}
 
   /** Called after each start, once the files are loaded. */
   guard(config: Config): void {
@@ -45,8 +48,8 @@ export class ForeignFiles implements FileGuard {
     const { config, paths, temporary } = this;
     const isAof = directive === 'appenddirname';
     if (this.pathOf(directive) !== paths[directive] || (isAof && this.ownsAof)) return;
-    const kept = this.foreignPath();
-    if (kept === undefined) {
+    const kept = paths[this.hasFixture ? 'dbfilename' : directive];
+    if (!this.hasFixture && [0, this.savedMs].includes(changedMs(kept))) {
       this.ownsAof ||= isAof;
       return;
     }
@@ -59,8 +62,7 @@ export class ForeignFiles implements FileGuard {
   }
 
   afterSave(): void {
-    const path = this.paths.dbfilename;
-    if (this.pathOf('dbfilename') === path) this.savedMs = changedMs(path);
+    this.savedMs = changedMs(this.pathOf('dbfilename'));
   }
 
   /** Makes a restart load the original RDB file again. */
@@ -75,12 +77,6 @@ export class ForeignFiles implements FileGuard {
     this.temporary.clear();
     process.off('exit', this.remove);
   };
-
-  private foreignPath(): string | undefined {
-    const { appenddirname, dbfilename } = this.paths;
-    if (![0, this.savedMs].includes(changedMs(dbfilename))) return dbfilename;
-    return !this.ownsAof && existsSync(appenddirname) ? appenddirname : undefined;
-  }
 
   private pathOf(directive: Directive): string {
     const { values } = this.config;

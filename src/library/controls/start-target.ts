@@ -17,8 +17,9 @@ export async function startTarget(plan: Plan, context: ServerContext): Promise<C
     sentinels.failsBack = hasCommand;
     return new Controller(sentinels);
   }
+  const folder = new DataFolder(options);
   // A private server may make a new fixture beside others, under a name of its own.
-  if (isShared || (isShared === false && options.dbfilename === undefined))
-    new DataFolder(options).expectNoOtherData(hasCommand);
+  const lacksFixture = isShared === false && options.dbfilename === undefined && !folder.hasRdb;
+  if (isShared || lacksFixture) folder.expectNoOtherData(hasCommand);
   return new Controller(await startServer(options, context, { dataFileRuns, copiesAtStart: true }));
 }

@@ -92,7 +92,7 @@ const PORT = /^(tls-|http-)?port$/;
 const BAD_DIRECTIVE = 'Bad directive or wrong number of arguments';
 const UNBALANCED = 'Unbalanced quotes in configuration line';
 const ZERO_BYTE =
-  'A zero byte hides the rest of this line. Remove it, or write \\x00 inside double quotes';
+  'A zero byte hides the rest of this line. Remove it, or write \\x00 inside double quotes. If the file is in UTF-16, save it as UTF-8';
 const OPEN_BUS =
   'cluster-bus-port-protected-mode is enabled but tls-cluster is disabled, so any host that reaches ' +
   "the cluster bus could join. Set 'tls-cluster yes', or 'cluster-bus-port-protected-mode no' if a " +

@@ -25,7 +25,7 @@ const values = fc.anything({
 });
 
 const ENTRY = { name: 'index i', version: 5, digest: 'd', created: 3, shards: ['a'] };
-const SUMMARY = { nodeId: 'a', isMaster: true, offset: 1, entries: [ENTRY] };
+const SUMMARY = { nodeId: 'a', clusterId: 'c', isMaster: true, offset: 1, entries: [ENTRY] };
 const ORDER = { question: null, mode: 'steady', user: 'default', db: 0, resp: 2 };
 const ANSWER = [{ digest: '', holders: [['a', 1]], definitions: new Map([['index i', 'd']]) }, 1];
 

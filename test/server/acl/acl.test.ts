@@ -313,7 +313,7 @@ describe('the ACL file', () => {
 
   test('that is missing prevents startup', async () => {
     const dir = opened.folder();
-    const failure = createServer({ dir, aclfile: 'missing.acl' });
+    const failure = createServer({ dir, appendonly: false, aclfile: 'missing.acl' });
     await expect(failure).rejects.toThrow(ConfigError);
     await expect(failure).rejects.toThrow(
       "Error loading ACLs, opening file 'missing.acl': No such file or directory",

@@ -36,7 +36,6 @@ describe.each<[string, (path: string) => Promise<unknown>]>([
   ['an ACL file', async (aclfile) => (await opened.server({ aclfile })).call('ACL', 'USERS')],
 ])('%s', (_, usersOf) => {
   test.each([
-    ['UTF-16 without a byte order mark', Buffer.from(TEXT, 'utf16le'), 1],
     ['only zeros', Buffer.alloc(10), 1],
     ['a sector of zeros between two comments', Buffer.from(TEXT).fill(0, 512, 1024), 1],
     ['a tail of zeros', Buffer.from(TEXT).fill(0, 600), 2],
@@ -47,6 +46,11 @@ describe.each<[string, (path: string) => Promise<unknown>]>([
       new RegExp(`file.conf'? is damaged at line ${line}: .* Restore`),
     );
     expect(readFileSync(path)).toEqual(content);
+  });
+
+  test('in UTF-16 without a byte order mark is refused', async () => {
+    const path = fileWith(Buffer.from(TEXT, 'utf16le'));
+    await expect(usersOf(path)).rejects.toThrow('file.conf:2');
   });
 });
 

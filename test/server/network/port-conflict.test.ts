@@ -39,7 +39,7 @@ test.each([
   ['http', '127.0.0.1', 'http-port', { 'http-bind': '::' }],
 ])('a %s listener is refused beside one on %s', async (kind, host, directive, options) => {
   const port = await occupy(host);
-  const starting = createServer({ ...options, dir: opened.folder(), [directive]: port });
+  const starting = createServer({ ...options, dir: opened.folder(), save: '', [directive]: port });
   await expect(starting).rejects.toMatchObject({ code: 'EADDRINUSE', kind, port });
 });
 

@@ -67,7 +67,7 @@ const base = (dir: string): string => {
 
 test('SAVE and BGSAVE preserve module aux data in order, and loading it is logged once', async () => {
   const dir = folderWithDump();
-  const client = await start({ dir });
+  const client = await start({ dir, save: '3600 1' });
   expect(lines.filter((line) => /'AQIDBAUGB'/.test(line))).toHaveLength(1);
   expect(await ask(client, 'SAVE')).toBe('+OK');
   expectAll(join(dir, 'dump.rdb'));

@@ -357,10 +357,11 @@ describe('on a full disk', () => {
     await live({}, 'SET a 1', 'SAVE');
     fs.linkSync(at('dump.rdb'), at('dump.rdb.unloaded'));
     fillWith('other');
-    const server = await start({ save: '' });
+    const server = await start({ save: '3600 1' });
     expect([await server.ask('SAVE'), copies()]).toEqual([
       expect.stringMatching(/^-ERR/),
       ['dump.rdb.unloaded'],
     ]);
+    await server.run('CONFIG SET save ""');
   });
 });
