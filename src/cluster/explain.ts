@@ -186,8 +186,7 @@ function byNode(
   for (const slot of slots) {
     const node = nodeOf(slot);
     if (node === undefined) continue;
-    if (!groups.has(node)) groups.set(node, []);
-    groups.get(node)!.push(slot);
+    groups.getOrInsertComputed(node, () => []).push(slot);
   }
   return groups;
 }

@@ -94,8 +94,11 @@ class Report {
   }
 
   skip(address: string, reason: string, id?: string): void {
-    const entry = this.skipped.get(reason) ?? { nodes: [], checks: [], reason };
-    this.skipped.set(reason, entry);
+    const entry = this.skipped.getOrInsertComputed(reason, () => ({
+      nodes: [],
+      checks: [],
+      reason,
+    }));
     if (!entry.nodes.includes(address)) entry.nodes.push(address);
     if (id !== undefined && !entry.checks.includes(id)) entry.checks.push(id);
   }

@@ -62,8 +62,7 @@ export class PayloadConverter {
 
   /** The value in this RDB version, or in a later one if its content requires that. */
   inVersion(payload: Uint8Array, version: number): Buffer | undefined {
-    const writer = this.writers.get(version) ?? new PayloadWriter(version);
-    this.writers.set(version, writer);
+    const writer = this.writers.getOrInsertComputed(version, () => new PayloadWriter(version));
     return this.withValue(payload, (db, e) => writer.write(db, e, true));
   }
 

@@ -290,10 +290,7 @@ export class Connections {
       throw nodeError(this.addressOf(node), new CommandError(UNCONFIRMED));
     const busLink = node.link;
     let isConnected = false;
-    let onDialed = (): void => {};
-    const dialed = new Promise<void>((resolve) => {
-      onDialed = resolve;
-    });
+    const { promise: dialed, resolve: onDialed } = Promise.withResolvers<void>();
     const stream = server.dial(dialTarget(server, node, prefersTls(server, node)), () => {
       isConnected = true;
       onDialed();

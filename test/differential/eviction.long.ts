@@ -138,7 +138,7 @@ function removals(folder: string): string[] {
 describeWithRedis('eviction compared with redis-server', () => {
   beforeEach(async () => {
     dir = mkdtempSync(join(tmpdir(), 'respd-eviction-'));
-    respd = await createServer({ ...THREADS, port: 0, dir, save: '', ...LOG });
+    respd = await createServer({ ...THREADS, port: 0, dir, ...LOG });
     redis = await startRealRedis(Object.entries(LOG).flatMap(([k, v]) => [`--${k}`, String(v)]));
     sides = [await connect(respd.port), await connect(redis.port)];
     await both('CONFIG', 'SET', 'notify-keyspace-events', 'Ee', 'maxmemory-samples', '64');

@@ -68,7 +68,7 @@ describeWithRedis('the AOF compared with redis-server', () => {
 
   beforeEach(async () => {
     dir = mkdtempSync(join(tmpdir(), 'respd-propagation-'));
-    respd = await createServer({ ...THREADS, port: 0, dir, save: '', ...LIMITS, ...LOG });
+    respd = await createServer({ ...THREADS, port: 0, dir, ...LIMITS, ...LOG });
     const options = Object.entries({ ...LIMITS, ...LOG });
     redis = await startRealRedis(options.flatMap(([k, v]) => [`--${k}`, String(v)]));
     for (const { port } of [respd, redis]) await keepDueKeys(port);

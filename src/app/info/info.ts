@@ -70,11 +70,7 @@ export class Info implements InfoApi {
   }
 
   private text(section: InfoSection): string {
-    let text = this.texts.get(section);
-    if (text === undefined) {
-      text = new SectionText(section);
-      this.texts.set(section, text);
-    }
+    const text = this.texts.getOrInsertComputed(section, () => new SectionText(section));
     return text.render(this.context);
   }
 }

@@ -33,7 +33,6 @@ export class Subscriptions {
 
   private namesOf(command: string): Set<string> {
     const family = command.replace('un', '');
-    if (!this.names.has(family)) this.names.set(family, new Set());
-    return this.names.get(family)!;
+    return this.names.getOrInsertComputed(family, () => new Set());
   }
 }

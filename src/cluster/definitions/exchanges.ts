@@ -182,8 +182,7 @@ export class Exchanges {
   }
 
   private partnerOf(node: ClusterNode): Partner {
-    if (!this.partners.has(node)) this.partners.set(node, new Partner());
-    return this.partners.get(node)!;
+    return this.partners.getOrInsertComputed(node, () => new Partner());
   }
 
   private summaryOf(entries: readonly Entry[]): Summary {

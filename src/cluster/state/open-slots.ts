@@ -17,8 +17,7 @@ export function listOpenSlots({ importing, migrating }: SlotTable): OpenSlots[] 
   for (const open of [migrating, importing]) {
     const byPartner = new Map<ClusterNode, number[]>();
     for (const [slot, partner] of open) {
-      if (!byPartner.has(partner)) byPartner.set(partner, []);
-      byPartner.get(partner)!.push(slot);
+      byPartner.getOrInsertComputed(partner, () => []).push(slot);
     }
     for (const [{ id }, slots] of byPartner) {
       list.push({ partner: id, isMigrating: open === migrating, slots });

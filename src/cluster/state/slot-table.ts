@@ -117,8 +117,7 @@ export class SlotTable {
 
   rangesOf(node: ClusterNode): readonly SlotRange[] {
     if (node.slotCount === 0) return [];
-    if (!this.ranges.has(node)) this.ranges.set(node, slotRanges(node.slots));
-    return this.ranges.get(node)!;
+    return this.ranges.getOrInsertComputed(node, () => slotRanges(node.slots));
   }
 
   claimedRangesOf(node: ClusterNode): readonly SlotRange[] {

@@ -170,9 +170,7 @@ function propagateAsHset(call: Call, { bits, atMs, first, end }: FieldRequest): 
     pairs.push(args.view(i), args.view(i + 1));
     const expiresAt = keepsTtl && find(call, i) ? FIELDS.expiresAt : atMs;
     if (expiresAt === 0) continue;
-    const fields = timed.get(expiresAt);
-    if (fields === undefined) timed.set(expiresAt, [i]);
-    else fields.push(i);
+    timed.getOrInsertComputed(expiresAt, () => []).push(i);
   }
   call.propagateRequest(['HSET', args.view(1), ...pairs]);
   for (const [expiresAt, fields] of timed) propagateFieldExpiries(call, expiresAt, fields);

@@ -50,8 +50,7 @@ export class DataCopy {
 
   private copy(db: Database): void {
     const writer = new PayloadWriter(RDB_VERSION_MAX, { keepsLinks: true });
-    const saved = this.databases.get(db.index) ?? new SavedKeys();
-    this.databases.set(db.index, saved);
+    const saved = this.databases.getOrInsertComputed(db.index, () => new SavedKeys());
     for (let e = 1; e < db.dict.entryTop; e++) {
       if (!db.dict.isUsed(e) || (db.isVolatile(e) && db.expiry(e) <= this.takenMs)) continue;
       const name = db.keyName(e);

@@ -64,8 +64,10 @@ export async function seed(
   try {
     for (const batch of batchesOf(masters, commands, only)) {
       for (const [server, steps] of batch) {
-        if (!connections.has(server)) connections.set(server, new Connection(server));
-        checkReplies(steps, await connections.get(server)!.send(steps));
+        checkReplies(
+          steps,
+          await connections.getOrInsertComputed(server, () => new Connection(server)).send(steps),
+        );
       }
       if (isCluster) await nextTurn();
     }

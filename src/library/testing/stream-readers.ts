@@ -124,22 +124,12 @@ export class StreamReaders implements StreamReadersApi {
   }
 
   private positionsOf(reader: Reader): ReadPositions {
-    let positions = this.readers.get(reader);
-    if (positions === undefined) {
-      positions = new ReadPositions(this.budget);
-      this.readers.set(reader, positions);
-    }
-    return positions;
+    return this.readers.getOrInsertComputed(reader, () => new ReadPositions(this.budget));
   }
 
   private highestOf(hash: number): StreamId {
     const group = hash & (STREAM_GROUPS - 1);
-    let highest = this.highest.get(group);
-    if (highest === undefined) {
-      highest = new StreamId();
-      this.highest.set(group, highest);
-    }
-    return highest;
+    return this.highest.getOrInsertComputed(group, () => new StreamId());
   }
 }
 

@@ -94,11 +94,7 @@ export class Replicas implements ReplicasApi {
   // ---- SYNC and PSYNC
 
   optionsOf(client: ClientApi): ReplicaOptions {
-    const known = this.options.get(client);
-    if (known !== undefined) return known;
-    const options = newReplicaOptions();
-    this.options.set(client, options);
-    return options;
+    return this.options.getOrInsertComputed(client, newReplicaOptions);
   }
 
   /** Where the server behind a client listens, by what it has announced. */

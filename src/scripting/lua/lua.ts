@@ -467,12 +467,10 @@ export class Lua implements Interpreter {
   /** A stable fake address for an object, for tostring. */
   private addressOf(object: object): number {
     this.needsGenerators();
-    let address = this.addresses.get(object);
-    if (address === undefined) {
-      address = 0x55d0_0000_0000 + ++this.addressCount * 0x40;
-      this.addresses.set(object, address);
-    }
-    return address;
+    return this.addresses.getOrInsertComputed(
+      object,
+      () => 0x55d0_0000_0000 + ++this.addressCount * 0x40,
+    );
   }
 
   *lessThan(a: LuaValue, b: LuaValue): Steps<boolean> {

@@ -77,8 +77,11 @@ export class Addresses {
     }
     const { names } = this;
     if (!names.has(host) && names.size >= NAMES_MAX) names.clear();
-    const name = names.get(host) ?? { ip: '', isFound: undefined, waiting: undefined };
-    names.set(host, name);
+    const name = names.getOrInsertComputed(host, () => ({
+      ip: '',
+      isFound: undefined,
+      waiting: undefined,
+    }));
     if (name.waiting !== undefined) {
       name.waiting.push(then);
       return;

@@ -701,8 +701,7 @@ export class Acl implements AclApi {
         `WARNING: '${name}' lacks the default user, who therefore has all permissions and no password.`,
       );
     }
-    const defaultUser = users.get(DEFAULT_USER) ?? this.makeUser(DEFAULT_USER);
-    users.set(DEFAULT_USER, defaultUser);
+    const defaultUser = users.getOrInsertComputed(DEFAULT_USER, () => this.makeUser(DEFAULT_USER));
     defaultUser.derivePermissions();
     if (isOpenToAll(defaultUser)) setOnlyPassword(defaultUser, requirepass);
     for (const user of this.users.values()) {

@@ -90,11 +90,7 @@ export class Selector {
 
   /** Allows a command when `word` is its first argument. */
   allowFirstArg(id: number, command: string, word: string): void {
-    let words = this.firstArgs.get(id);
-    if (words === undefined) {
-      words = new Set();
-      this.firstArgs.set(id, words);
-    }
+    const words = this.firstArgs.getOrInsertComputed(id, () => new Set());
     words.add(lowerAscii(word));
     this.addRule(`${command}|${word}`, true);
   }

@@ -125,9 +125,7 @@ export class RewriteDraft {
     }
     const at = this.lines.push(line) - 1;
     if (comment !== '') this.comments.set(at, comment);
-    const lines = this.linesOfOption.get(option);
-    if (lines === undefined) this.linesOfOption.set(option, [at]);
-    else lines.push(at);
+    this.linesOfOption.getOrInsertComputed(option, () => []).push(at);
   }
 
   /** The option that a line sets, and its trailing comment. */

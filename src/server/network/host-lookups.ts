@@ -29,9 +29,9 @@ let idleTimer: NodeJS.Timeout | undefined;
 /** Like `dns.lookup` with `all`. */
 export function findAddresses(name: string, options: LookupOptions): Promise<LookupAddress[]> {
   const key = `${name} ${options.family} ${options.hints}`;
-  const lookup = running.get(key) ?? find(name, options).finally(() => running.delete(key));
-  running.set(key, lookup);
-  return lookup;
+  return running.getOrInsertComputed(key, () =>
+    find(name, options).finally(() => running.delete(key)),
+  );
 }
 
 /** For the `lookup` option of a socket. */

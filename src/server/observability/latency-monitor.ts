@@ -71,11 +71,7 @@ export class LatencyMonitor implements LatencyApi {
   add(event: LatencyEvent, ms: number): void {
     const whole = Math.floor(ms);
     if (this.thresholdMs === 0 || whole < this.thresholdMs) return;
-    let series = this.events.get(event);
-    if (series === undefined) {
-      series = new Series(event);
-      this.events.set(event, series);
-    }
+    const series = this.events.getOrInsertComputed(event, () => new Series(event));
     const { clock } = this;
     series.add({
       timeSec: Math.floor(clock.now() / 1000),

@@ -37,9 +37,7 @@ export class CommandSummary {
 
   private addName(name: string): Count {
     const kept = this.counts.size < NAMES_MAX && name.length <= NAME_MAX ? name : OTHERS;
-    const count = this.counts.get(kept) ?? new Count();
-    this.counts.set(kept, count);
-    return count;
+    return this.counts.getOrInsertComputed(kept, () => new Count());
   }
 
   /** Merges names that differ only in case. */

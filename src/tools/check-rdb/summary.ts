@@ -84,9 +84,7 @@ export class RdbSummary {
 
   addKey(key: CheckedKey): void {
     const type = TYPE_OF[key.type] ?? 'hash';
-    let count = this.types.get(type);
-    if (count === undefined) this.types.set(type, (count = new TypeCount()));
-    count.add(key);
+    this.types.getOrInsertComputed(type, () => new TypeCount()).add(key);
     increment(this.encodings, TYPE_NAMES[key.type] ?? 'unknown');
     const { database, databases } = this;
     if (databases.has(database) || databases.size < DATABASES_MAX) increment(databases, database);

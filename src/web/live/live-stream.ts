@@ -140,9 +140,10 @@ class LiveStream {
   }
 
   private feedOf(node: Node): NodeFeed {
-    const feed = this.feeds.get(node) ?? new NodeFeed(node, this.request.connections, this.source);
-    this.feeds.set(node, feed);
-    return feed;
+    return this.feeds.getOrInsertComputed(
+      node,
+      () => new NodeFeed(node, this.request.connections, this.source),
+    );
   }
 
   /** Marks the point at which a node's events begin or resume in a running stream. */

@@ -55,8 +55,7 @@ export async function findBigKeys(context: ToolContext): Promise<number> {
     measure: (key) => measure(context, key, options.mode === 'memkeys' ? 'memory' : 'length'),
     add(measured) {
       const { key, size, type } = measured;
-      const totals = types.get(type) ?? newTotals(type);
-      types.set(type, totals);
+      const totals = types.getOrInsertComputed(type, () => newTotals(type));
       nameBytes += key.length;
       if (!totals.add(measured)) return undefined;
       return `Biggest ${type.padEnd(6)} found so far ${quoteBytes(key)} with ${size} ${totals.unit}`;

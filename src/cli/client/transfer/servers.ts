@@ -98,9 +98,7 @@ export class Servers {
   private connect({ host, port }: Address): Promise<Node> {
     const address = `${host}:${port}`;
     if (host === '') throw new TransferError('A master of the cluster has no address.');
-    const opening = this.others.get(address) ?? this.open(address, { host, port });
-    this.others.set(address, opening);
-    return opening;
+    return this.others.getOrInsertComputed(address, () => this.open(address, { host, port }));
   }
 
   private async open(address: string, { host, port }: Address): Promise<Node> {

@@ -11,8 +11,10 @@ export class SilenceWatch {
   constructor(private readonly say: (line: string) => void) {}
 
   async watch<T>(address: string, answer: Promise<T>): Promise<T> {
-    const server = this.servers.get(address) ?? { pending: 0, silentSeconds: 0 };
-    this.servers.set(address, server);
+    const server = this.servers.getOrInsertComputed(address, () => ({
+      pending: 0,
+      silentSeconds: 0,
+    }));
     server.pending++;
     try {
       return await answer;

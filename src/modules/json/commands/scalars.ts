@@ -79,8 +79,7 @@ function computing(arithmetic: Arithmetic, start?: Json): (call: Call) => void {
     const isAmongUnsigned = ({ parent }: Json, budget: Budget): boolean => {
       if (parent === undefined) return false;
       unsigned ??= new Map();
-      if (!unsigned.has(parent)) unsigned.set(parent, isUnsignedArray(parent, budget));
-      return unsigned.get(parent)!;
+      return unsigned.getOrInsertComputed(parent, () => isUnsignedArray(parent, budget));
     };
     const results = update(call, path, {
       seed,

@@ -107,12 +107,7 @@ export class Tracer implements StoppedScript {
 
   private get stack(): Frame[] {
     const coroutine = this.lua.run?.coroutine;
-    let stack = this.stacks.get(coroutine);
-    if (stack === undefined) {
-      stack = [];
-      this.stacks.set(coroutine, stack);
-    }
-    return stack;
+    return this.stacks.getOrInsertComputed(coroutine, () => []);
   }
 
   // ---- called by redis.breakpoint and redis.debug

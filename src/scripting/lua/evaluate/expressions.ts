@@ -110,9 +110,7 @@ export abstract class ExpressionBuilder {
 
   private global(name: string): Reader {
     this.globalReaders ??= new Map();
-    const read = this.globalReaders.get(name) ?? this.field(this.globals(), name);
-    this.globalReaders.set(name, read);
-    return read;
+    return this.globalReaders.getOrInsertComputed(name, () => this.field(this.globals(), name));
   }
 
   /** The box of a captured variable. */

@@ -219,12 +219,7 @@ export class Pattern {
 
   /** The index in `sets` of the class for an item's text, without its quantifier. */
   private setIndex(single: string): number {
-    let index = this.setsByText.get(single);
-    if (index === undefined) {
-      index = this.sets.push(bytesOf(single)) - 1;
-      this.setsByText.set(single, index);
-    }
-    return index;
+    return this.setsByText.getOrInsertComputed(single, () => this.sets.push(bytesOf(single)) - 1);
   }
 
   private firstBytes(): Uint8Array | undefined {

@@ -46,8 +46,7 @@ export class KeySample {
 
   add(db: Database, hash: number): SampledKey {
     const key = new SampledKey(db.dict, hash);
-    if (!this.tables.has(db.dict)) this.tables.set(db.dict, { db, keys: new Map() });
-    this.tables.get(db.dict)!.keys.set(hash, key);
+    this.tables.getOrInsertComputed(db.dict, () => ({ db, keys: new Map() })).keys.set(hash, key);
     this.size++;
     return key;
   }
