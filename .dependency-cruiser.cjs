@@ -2,16 +2,17 @@
  * The import rules of src: imports go only downward in the tables below, and there are no cycles.
  * Type imports count too, because a reader has to understand the imported module either way.
  *
- *     main.ts, index.ts, runners
- *     cli  tools
+ *     main.ts, index.ts
+ *     cli
+ *     testing
  *     library
  *     web
  *     doctor  transfer
  *     app
- *     replication  cluster  sentinel  modules    (cluster may import replication)
- *     commands                                   (commands and modules see only server/api of the server)
+ *     replication  cluster  sentinel  modules    (cluster may import replication, which may import persistence)
+ *     persistence  commands                      (commands and modules see only server/api of the server)
  *     server
- *     persistence  scripting
+ *     formats  lua
  *     keyspace            resp
  *     datastructs         text
  *     platform
@@ -19,7 +20,7 @@
  * The subfolders of src/server are layered as well:
  *
  *     scripting
- *     persistence  memory
+ *     memory
  *     blocking  tracking  migration  observability
  *     execution  io-threads
  *     network  pubsub  transactions
@@ -45,18 +46,10 @@
  * The layers of src/web are described at WEB_MAY_IMPORT. A new folder needs a row in one of the
  * tables before it can import anything.
  */
-const belowServer = [
-  'persistence',
-  'scripting',
-  'keyspace',
-  'resp',
-  'datastructs',
-  'text',
-  'platform',
-];
+const belowServer = ['formats', 'lua', 'keyspace', 'resp', 'datastructs', 'text', 'platform'];
 const fromServer = ['server', ...belowServer];
 const fromCommands = ['commands', ...fromServer];
-const fromApp = ['app', ...fromCommands];
+const fromApp = ['app', 'persistence', ...fromCommands];
 
 /** Each folder of src, and what it may import besides itself. */
 const MAY_IMPORT = {
@@ -66,22 +59,13 @@ const MAY_IMPORT = {
   resp: ['datastructs', 'text'],
   keyspace: ['datastructs', 'text', 'platform'],
   commands: ['keyspace', 'datastructs', 'resp', 'text', 'platform', 'server/api'],
-  persistence: ['keyspace', 'datastructs', 'resp', 'text', 'platform'],
-  tools: [
-    'modules/loaders.ts',
-    'persistence',
-    'keyspace',
-    'datastructs',
-    'resp',
-    'text',
-    'platform',
-  ],
-  scripting: ['resp', 'datastructs', 'text', 'platform'],
+  formats: ['keyspace', 'datastructs', 'resp', 'text', 'platform'],
+  lua: ['resp', 'datastructs', 'text', 'platform'],
   modules: [
     'commands',
     'server/api',
     'server/config/types/timeseries.ts',
-    'persistence',
+    'formats',
     'keyspace',
     'datastructs',
     'resp',
@@ -89,7 +73,8 @@ const MAY_IMPORT = {
     'platform',
   ],
   server: belowServer,
-  replication: fromCommands,
+  persistence: fromServer,
+  replication: ['persistence', ...fromCommands],
   cluster: ['replication', ...fromCommands],
   sentinel: fromCommands,
   app: ['modules/index.ts', 'modules/loaders.ts', 'replication', 'cluster', 'sentinel', ...fromApp],
@@ -97,8 +82,17 @@ const MAY_IMPORT = {
   transfer: ['modules/loaders.ts', 'cluster', ...fromApp],
   web: ['doctor', 'transfer', 'cluster', ...fromApp],
   library: ['web', 'cluster', 'sentinel', ...fromApp],
-  cli: ['library', 'web', 'doctor', 'transfer', 'cluster', ...fromApp],
-  runners: ['library', 'platform'],
+  testing: ['library', ...fromApp],
+  cli: [
+    'modules/loaders.ts',
+    'testing',
+    'library',
+    'web',
+    'doctor',
+    'transfer',
+    'cluster',
+    ...fromApp,
+  ],
 };
 
 /** Each folder of src/modules, and the other modules that it may import. */
@@ -135,9 +129,8 @@ const SERVER_MAY_IMPORT = {
   tracking: ['execution', 'clients', ...GROUND],
   migration: ['execution', 'clients', 'network', ...GROUND],
   observability: ['execution', 'clients', ...GROUND],
-  persistence: ['observability', 'execution', 'clients', ...GROUND],
   memory: ['observability', 'execution', 'clients', ...GROUND],
-  scripting: ['persistence', 'execution', 'clients', 'acl', ...GROUND],
+  scripting: ['execution', 'clients', 'acl', ...GROUND],
 };
 const SERVER_FILES = '^src/server/[^/]+$';
 
@@ -180,7 +173,7 @@ const WEB_MAY_IMPORT = {
 const WEB_FILES = '^src/web/[^/]+$';
 const WEB_TOP_FILES = '^src/web/(http-port|web-server|ui-api).ts$';
 
-const ENTRY_FILES = '^src/(main|index|tools/[a-z-]+)\\.ts$';
+const ENTRY_FILES = '^src/(main|index|cli/tools/[a-z-]+)\\.ts$';
 
 function folderRule([folder, others]) {
   const allowed = [folder, ...others].join('|');

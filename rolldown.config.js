@@ -151,12 +151,12 @@ const INPUTS = {
   cli: 'build/cli/program.js',
   'command-help': 'build/app/command-help.js',
   payloads: 'build/transfer/payloads.js',
-  'check-aof-program': 'build/tools/check-aof/program.js',
-  'check-rdb-program': 'build/tools/check-rdb/program.js',
-  'start-host': 'build/library/controls/controlled-server.js',
-  'thread-host': 'build/library/controls/thread-host.js',
-  'directory-host': 'build/library/controls/directory-host.js',
-  vite: 'build/runners/vite.js',
+  'check-aof-program': 'build/cli/tools/check-aof/program.js',
+  'check-rdb-program': 'build/cli/tools/check-rdb/program.js',
+  'start-host': 'build/testing/controls/controlled-server.js',
+  'thread-host': 'build/testing/controls/thread-host.js',
+  'directory-host': 'build/testing/controls/directory-host.js',
+  vite: 'build/testing/runners/vite.js',
 };
 
 /**
@@ -272,7 +272,7 @@ const unmapped = (config) => ({ ...config, output: { ...config.output, sourcemap
  * Jest's `moduleNameMapper` can break even the import of a built-in module.
  */
 const firstSetup = {
-  input: 'build/runners/first-setup.js',
+  input: 'build/testing/runners/first-setup.js',
   platform: 'node',
   output: {
     file: 'dist/first-setup.cjs',
@@ -285,7 +285,7 @@ const firstSetup = {
 };
 
 export default defineConfig([
-  worker('snapshot', 'persistence/snapshot/worker-main.js'),
+  worker('snapshot', 'formats/snapshot/worker-main.js'),
   worker('io', 'server/io-threads/worker-main.js'),
   // This step empties dist.
   server,
@@ -293,28 +293,28 @@ export default defineConfig([
   apart('preload', { preload: 'build/cli/preload.js' }),
   entry('main', 'main.js', (path) => MAIN_IMPORTS[path]),
   entry('index', 'index.js'),
-  unmapped(entry('vitest', 'runners/vitest.js', () => 'global-server.cjs')),
-  unmapped(entry('vitest-worker', 'runners/vitest-worker.js', () => 'runners.cjs')),
-  unmapped(entry('isolate', 'runners/isolate.js', () => 'runners.cjs')),
-  entry('node-test', 'runners/node-test.js', () => 'runners.cjs'),
-  entry('respd-host', 'library/controls/worker-main.js', (path) => HOST_IMPORTS[path]),
+  unmapped(entry('vitest', 'testing/runners/vitest.js', () => 'global-server.cjs')),
+  unmapped(entry('vitest-worker', 'testing/runners/vitest-worker.js', () => 'runners.cjs')),
+  unmapped(entry('isolate', 'testing/runners/isolate.js', () => 'runners.cjs')),
+  entry('node-test', 'testing/runners/node-test.js', () => 'runners.cjs'),
+  entry('respd-host', 'testing/controls/worker-main.js', (path) => HOST_IMPORTS[path]),
   unmapped(
     apart(
       'test',
       {
-        test: 'build/runners/test.js',
-        redirect: 'build/runners/redirect.js',
-        'jest-worker': 'build/runners/jest-worker.js',
-        'jest-isolate': 'build/runners/jest-isolate.js',
-        jest: 'build/runners/jest.js',
-        runners: 'build/runners/start.js',
-        'global-server': 'build/runners/global-server.js',
+        test: 'build/testing/runners/test.js',
+        redirect: 'build/testing/runners/redirect.js',
+        'jest-worker': 'build/testing/runners/jest-worker.js',
+        'jest-isolate': 'build/testing/runners/jest-isolate.js',
+        jest: 'build/testing/runners/jest.js',
+        runners: 'build/testing/runners/start.js',
+        'global-server': 'build/testing/runners/global-server.js',
       },
       [fromServer('../controls/controlled-server.js', 'start-host')],
     ),
   ),
   firstSetup,
-  entry('check-aof', 'tools/check-aof.js', () => 'check-aof-program.cjs'),
-  entry('check-rdb', 'tools/check-rdb.js', () => 'check-rdb-program.cjs'),
-  entry('respd-sentinel', 'tools/sentinel.js', () => undefined),
+  entry('check-aof', 'cli/tools/check-aof.js', () => 'check-aof-program.cjs'),
+  entry('check-rdb', 'cli/tools/check-rdb.js', () => 'check-rdb-program.cjs'),
+  entry('respd-sentinel', 'cli/tools/sentinel.js', () => undefined),
 ]);

@@ -15,11 +15,11 @@ import { skipReporter } from './test/support/skip-reporter.js';
 
 const ALONE = [
   'test/modules/sketches/small-filters.test.ts',
-  'test/scripting/lua/lib/cmsgpack.test.ts',
-  'test/scripting/lua/running.test.ts',
-  'test/scripting/lua/table.test.ts',
+  'test/lua/lib/cmsgpack.test.ts',
+  'test/lua/running.test.ts',
+  'test/lua/table.test.ts',
   'test/server/network/host-lookups.test.ts',
-  'test/server/persistence/saved-files.test.ts',
+  'test/persistence/saved-files.test.ts',
   'test/server/observability/slow-commands.test.ts',
 ];
 

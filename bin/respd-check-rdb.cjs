@@ -1,4 +1,4 @@
 #!/usr/bin/env node
-/** The program `respd-check-rdb`. Its source is src/tools/check-rdb.ts. */
+/** The program `respd-check-rdb`. Its source is src/cli/tools/check-rdb.ts. */
 require('./require-build.cjs');
 import('../dist/check-rdb.js');

@@ -1,4 +1,4 @@
 #!/usr/bin/env node
-/** The program `respd-sentinel`. Its source is src/tools/sentinel.ts. */
+/** The program `respd-sentinel`. Its source is src/cli/tools/sentinel.ts. */
 require('./require-build.cjs');
 import('../dist/respd-sentinel.js');

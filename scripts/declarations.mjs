@@ -56,7 +56,7 @@ function emitDeclarations(/** @type {string[]} */ roots) {
 
 emitDeclarations([
   path('src/index.ts'),
-  ...RUNNERS.map(([name]) => path(`src/runners/${name}.ts`)),
+  ...RUNNERS.map(([name]) => path(`src/testing/runners/${name}.ts`)),
 ]);
 const [types] = generateDtsBundle(
   [
@@ -85,7 +85,7 @@ declare module 'vitest' {
 
 // TypeScript finds the declarations of NAME.js in NAME.d.ts, and those of NAME.cjs in NAME.d.cts.
 for (const [name, c] of RUNNERS) {
-  const own = readFileSync(path(`build/types/runners/${name}.d.ts`), 'utf8')
+  const own = readFileSync(path(`build/types/testing/runners/${name}.d.ts`), 'utf8')
     .replace(/from '\.\.\/[^']*'/g, `from './index.${c}js'`)
     // A default export becomes `module.exports`.
     .replace(

@@ -43,9 +43,9 @@ export type {
 
 // ---- Servers in other threads and processes
 
-export { joinServer } from './library/remote/join-server.js';
-export { setupTestServer } from './library/remote/setup-test-server.js';
-export { spawnCluster, spawnSentinels, spawnServer } from './library/remote/spawn.js';
+export { joinServer } from './testing/remote/join-server.js';
+export { setupTestServer } from './testing/remote/setup-test-server.js';
+export { spawnCluster, spawnSentinels, spawnServer } from './testing/remote/spawn.js';
 export type {
   Recording,
   SpawnedCluster,
@@ -58,7 +58,7 @@ export type {
   TestFault,
   TestSentinels,
   TestServer,
-} from './library/remote/types.js';
+} from './testing/remote/types.js';
 
 // ---- Errors
 

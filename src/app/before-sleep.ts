@@ -25,11 +25,11 @@
 import type { Cluster } from '../cluster/cluster.js';
 import type { ExpireCycle } from '../keyspace/expire-cycle.js';
 import type { OpenValues } from '../keyspace/packing/open-values.js';
+import type { AppendOnly } from '../persistence/aof/append-only.js';
 import type { Replication } from '../replication/replication.js';
 import type { Blocking } from '../server/blocking/blocking.js';
 import type { Clients } from '../server/clients/clients.js';
 import { NONE_HELD, type Turn } from '../server/clients/turn.js';
-import type { AppendOnly } from '../server/persistence/aof/append-only.js';
 import type { Propagation } from '../server/propagation/propagation.js';
 import type { Scripting } from '../server/scripting/scripting.js';
 import type { Tracking } from '../server/tracking/tracking.js';

@@ -2,10 +2,10 @@
  * The arguments of `Server`: its configuration, and its access to time, randomness, disk and
  * network.
  */
-import type { Disk } from '../persistence/disk.js';
-import type { WorkerLauncher } from '../persistence/snapshot/worker-process.js';
+import type { Disk } from '../formats/disk.js';
+import type { WorkerLauncher } from '../formats/snapshot/worker-process.js';
+import type { ScriptEngine } from '../lua/host/engine.js';
 import type { HeapGauge } from '../platform/heap-gauge.js';
-import type { ScriptEngine } from '../scripting/engine.js';
 import type { CommandSpec } from '../server/api/command.js';
 import type { StreamReadersApi } from '../server/api/stream-readers.js';
 import type { ServerClock } from '../server/clock/clock.js';

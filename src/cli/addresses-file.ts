@@ -3,9 +3,9 @@ import { randomUUID } from 'node:crypto';
 import { lstatSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Server } from '../app/server.js';
+import { renameFile } from '../formats/file-system.js';
 import { type Addresses, addressesOf } from '../library/addresses.js';
 import { addressOf } from '../library/environment.js';
-import { renameFile } from '../persistence/file-system.js';
 import type { HttpPort } from '../web/http-port.js';
 
 /** The URL may contain the password. */

@@ -10,8 +10,8 @@
  */
 import { createHash } from 'node:crypto';
 import { dirname } from 'node:path';
-import type { Disk } from '../persistence/disk.js';
-import { readSmallFile, writeAll } from '../persistence/small-file.js';
+import type { Disk } from '../formats/disk.js';
+import { readSmallFile, writeAll } from '../formats/small-file.js';
 
 const RECORD_END = /end ([\da-f]{40})([\da-f]{40})\n/g;
 

@@ -1,11 +1,11 @@
 /**
- * `nodes.conf.lock`: keeps two nodes from sharing nodes.conf (persistence/lock-file.ts). Without
+ * `nodes.conf.lock`: keeps two nodes from sharing nodes.conf (formats/lock-file.ts). Without
  * a kernel lock, a holder in the same namespace is alive if its bus port accepts a connection.
  */
 import { resolve } from 'node:path';
-import { LockClaim, type Refusal, unusableLockText } from '../persistence/lock-claim.js';
-import { LockFile } from '../persistence/lock-file.js';
-import type { HolderAddress } from '../persistence/lock-holder.js';
+import { LockClaim, type Refusal, unusableLockText } from '../formats/lock-claim.js';
+import { LockFile } from '../formats/lock-file.js';
+import type { HolderAddress } from '../formats/lock-holder.js';
 import { LoadError } from '../server/startup-errors.js';
 import { systemErrorText } from '../text/system-error.js';
 import type { ClusterParts } from './parts.js';

@@ -8,8 +8,8 @@
  * so that a server that does not read the journal still finds them.
  */
 import { dirname, resolve } from 'node:path';
-import type { Disk } from '../persistence/disk.js';
-import { hasFile, readSmallFile, replaceSmallFile } from '../persistence/small-file.js';
+import type { Disk } from '../formats/disk.js';
+import { hasFile, readSmallFile, replaceSmallFile } from '../formats/small-file.js';
 import { LoadError } from '../server/startup-errors.js';
 import { plainFile } from '../text/plain-file.js';
 import { systemErrorText } from '../text/system-error.js';

@@ -1,6 +1,7 @@
 /** The server components that cluster mode depends on. */
+
+import type { Disk } from '../formats/disk.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
-import type { Disk } from '../persistence/disk.js';
 import type { Replication } from '../replication/replication.js';
 import type { Acl } from '../server/acl/acl.js';
 import type { Call } from '../server/api/call.js';

@@ -743,7 +743,7 @@ function integerAt(buf: Uint8Array, at: number): number {
 
 /**
  * The size of the backlen for `body` bytes. As in Redis 7, the limits above one byte are one less
- * than 7 bits per byte would allow (persistence/rdb/backlen.ts).
+ * than 7 bits per byte would allow (formats/rdb/backlen.ts).
  */
 function backlenBytes(body: number): number {
   return body < 128 ? 1 : body < 16383 ? 2 : body < 2097151 ? 3 : body < 268435455 ? 4 : 5;

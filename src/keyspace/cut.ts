@@ -1,6 +1,6 @@
 /**
  * The copy-on-write hooks of a snapshot. A cut is a database as of one instant, which the snapshot
- * saves in time slices (persistence/snapshot). Redis gets copy-on-write from fork(); here the
+ * saves in time slices (formats/snapshot). Redis gets copy-on-write from fork(); here the
  * snapshot must be notified before any entry changes.
  *
  * The database itself reports removed and replaced entries, and flushes. An in-place change

@@ -11,7 +11,7 @@
 import type { Server } from '../app/server.js';
 import type { MovableClock } from '../server/clock/clock.js';
 import { JumpingClock } from '../server/clock/jumping-clock.js';
-import { expectDuration, runningPeriodOf } from './testing/helper-arguments.js';
+import { expectDuration, runningPeriodOf } from './helpers/helper-arguments.js';
 
 /** The length of each end: long enough for the tasks that run once a second. */
 const EDGE_MS = 2000;

@@ -1,8 +1,8 @@
 /** Counts the clients of a server by their state, for `waitFor`. */
 import type { Server } from '../app/server.js';
 import { type ClientApi, ClientFlag } from '../server/api/client.js';
+import type { HeldReplies } from './helpers/held-replies.js';
 import type { ClientCounts } from './server-types.js';
-import type { HeldReplies } from './testing/held-replies.js';
 
 export function countClients(
   { clients, replication }: Server,

@@ -8,6 +8,11 @@ import { ConfigError } from '../server/config/config-error.js';
 import { DataFolder } from './data-folder.js';
 import type { ServerContext } from './embedded-boot.js';
 import { EmbeddedServer } from './embedded-server.js';
+import type { DataCopy } from './helpers/data-copy.js';
+import type { FirstCommand } from './helpers/first-data.js';
+import { expectLoadedFiles, KEEPS_LOADED_DATA } from './helpers/loaded-data.js';
+import { seed } from './helpers/seeding.js';
+import { runsOnTemporaryServer, temporaryOptions } from './helpers/temporary-server.js';
 import { keepAwake } from './keep-awake.js';
 import {
   type CreateServerOptions,
@@ -19,11 +24,6 @@ import {
 import { prepare } from './preparation.js';
 import { isUnsaved, recordSeed, seedWarning } from './seed-record.js';
 import type { RespdServer } from './server-types.js';
-import type { DataCopy } from './testing/data-copy.js';
-import type { FirstCommand } from './testing/first-data.js';
-import { expectLoadedFiles, KEEPS_LOADED_DATA } from './testing/loaded-data.js';
-import { seed } from './testing/seeding.js';
-import { runsOnTemporaryServer, temporaryOptions } from './testing/temporary-server.js';
 
 export interface SeedRules {
   /** Overrides when the seed runs. */

@@ -1,11 +1,11 @@
 /** What a server's `dir` holds before the server starts: the files that its options name, and other data. */
 import { closeSync, existsSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { manifestName } from '../persistence/aof/manifest.js';
+import { manifestName } from '../formats/aof/manifest.js';
+import { type FileTimes, isLater } from '../persistence/loading/left-out.js';
 import { trySystem } from '../platform/try-system.js';
 import { ConfigError } from '../server/config/config-error.js';
 import { DIRECTIVES } from '../server/config/directives/index.js';
-import { type FileTimes, isLater } from '../server/persistence/loading/left-out.js';
 import { shellText } from '../text/shell-text.js';
 import { type CreateServerOptions, isOn } from './own-options.js';
 

@@ -1,7 +1,7 @@
 /** Boots a server inside another program: with the library's defaults, clock, log and errors. */
 import { existsSync, mkdirSync } from 'node:fs';
 import { commandsOf } from '../app/mode.js';
-import { NO_SHELL, ProcessLauncher } from '../persistence/snapshot/process-launcher.js';
+import { NO_SHELL, ProcessLauncher } from '../formats/snapshot/process-launcher.js';
 import type { ErrorSink } from '../platform/guarded.js';
 import { onDemand } from '../platform/on-demand.js';
 import { describePortOwner } from '../platform/port-owner.js';

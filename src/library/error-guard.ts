@@ -8,8 +8,8 @@
  * in client commands are caught in server/clients.
  */
 
-import { type Disk, nodeDisk } from '../persistence/disk.js';
-import type { WorkerLauncher } from '../persistence/snapshot/worker-process.js';
+import { type Disk, nodeDisk } from '../formats/disk.js';
+import type { WorkerLauncher } from '../formats/snapshot/worker-process.js';
 import { guarded, warnApplication } from '../platform/guarded.js';
 import { LogThrottle } from '../platform/log-throttle.js';
 import { stackOf } from '../platform/stack-trace.js';

@@ -6,7 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { nodeDisk } from '../persistence/disk.js';
+import { nodeDisk } from '../formats/disk.js';
 import type { Config } from '../server/config/config.js';
 import type { FileGuard } from '../server/config/host.js';
 

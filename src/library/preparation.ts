@@ -3,6 +3,8 @@
  * `tls: true` into directives.
  */
 import { ConfigError } from '../server/config/config-error.js';
+import { DataFile } from './helpers/data-file.js';
+import { commandsOfData, type FirstCommands } from './helpers/first-data.js';
 import {
   type CreateServerOptions,
   expect,
@@ -11,8 +13,6 @@ import {
   type StartOptions,
 } from './own-options.js';
 import type { TemporaryCertificate } from './temporary-certificate.js';
-import { DataFile } from './testing/data-file.js';
-import { commandsOfData, type FirstCommands } from './testing/first-data.js';
 
 export interface Prepared<Options> {
   readonly start: Omit<Options, 'data' | 'dataFile' | 'tls'>;

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ConfigError } from '../server/config/config-error.js';
-import { DataFile } from './testing/data-file.js';
+import { DataFile } from './helpers/data-file.js';
 
 const VERSION = 1;
 const RECORD = 'respd-seed.json';

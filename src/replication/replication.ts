@@ -5,8 +5,10 @@
  *     commands ──> Propagation ──> the stream ──> the backlog ──> replicas         as a master
  *     master ──> the link ──> apply commands ──> the same bytes ──> the backlog    as a replica
  */
+
+import type { Disk } from '../formats/disk.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
-import type { Disk } from '../persistence/disk.js';
+import type { Persistence } from '../persistence/persistence.js';
 import type { Args } from '../resp/args.js';
 import { ReplyError } from '../resp/reply-error.js';
 import type { Call } from '../server/api/call.js';
@@ -32,7 +34,6 @@ import { type Gate, type MemoryGate, ServerGate } from '../server/execution/gate
 import type { ServerLog } from '../server/log/log.js';
 import type { Dial } from '../server/network/dial.js';
 import type { ServerPart } from '../server/part.js';
-import type { Persistence } from '../server/persistence/persistence.js';
 import type { Propagation } from '../server/propagation/propagation.js';
 import { SAMPLE_PERIOD_MS } from '../server/rate-sampler.js';
 import type { Scripting } from '../server/scripting/scripting.js';

@@ -3,7 +3,7 @@
  * with the data of that sync, instead of empty. No failover would replace it, because that looks like a restore.
  */
 import { join } from 'node:path';
-import type { Disk } from '../persistence/disk.js';
+import type { Disk } from '../formats/disk.js';
 import type { Config } from '../server/api/config.js';
 import { followsAnyway } from './history-check.js';
 

@@ -3,8 +3,8 @@
  * blocking on a slow disk would trigger TILT in the middle of a failover. One write runs at a time,
  * and covers all save requests made before it started.
  */
-import type { Disk } from '../persistence/disk.js';
-import { readSmallFile, replaceSmallFileLater } from '../persistence/small-file.js';
+import type { Disk } from '../formats/disk.js';
+import { readSmallFile, replaceSmallFileLater } from '../formats/small-file.js';
 import { LogThrottle } from '../platform/log-throttle.js';
 import type { Acl } from '../server/acl/acl.js';
 import type { Clock } from '../server/api/clock.js';

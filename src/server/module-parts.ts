@@ -2,7 +2,7 @@
  * The module parts of one server (api/module.ts). Forwards the cron, role changes, saves and loads
  * to each.
  */
-import type { ModuleData } from '../persistence/rdb/module-data.js';
+import type { ModuleData } from '../formats/rdb/module-data.js';
 import type { Args } from '../resp/args.js';
 import type { DefinitionStore } from './api/cluster/definitions.js';
 import type {

@@ -1,5 +1,5 @@
 /** RESTORE does not link time series, so a copy of one has no compaction rules. */
-import { RdbType } from '../persistence/rdb/format.js';
+import { RdbType } from '../formats/rdb/format.js';
 import type { Reply } from '../server/network/link.js';
 
 /** A module's payload starts with a length byte and the name of its type, in 6 bits per character. */

@@ -2,7 +2,7 @@
  * Imports an export with RESTORE. A key that the server refuses is counted, and the rest continue.
  * An import that ends early keeps what it has written.
  */
-import { RdbVersion } from '../persistence/rdb/format.js';
+import { RdbVersion } from '../formats/rdb/format.js';
 import { CommandError } from '../server/network/link.js';
 import { quoteBytes } from '../text/quote.js';
 import { type Entry, fieldTtlCommand, readEntries } from './export-file.js';

@@ -1,13 +1,14 @@
 /** Converts DUMP payloads, by loading one at a time into a private database. */
+
+import { ChunkWriter } from '../formats/rdb/chunk-writer.js';
+import { RDB_VERSION_MIN, RdbType } from '../formats/rdb/format.js';
+import { LoadContext } from '../formats/rdb/load-context.js';
+import { isPayload, PayloadWriter, readPayload, sealPayload } from '../formats/rdb/payload.js';
 import type { Database } from '../keyspace/database.js';
 import { DetachedValue } from '../keyspace/detached-value.js';
 import { HashFields } from '../keyspace/hash/hash-fields.js';
 import { Keyspace } from '../keyspace/keyspace.js';
 import { Kind } from '../keyspace/kinds.js';
-import { ChunkWriter } from '../persistence/rdb/chunk-writer.js';
-import { RDB_VERSION_MIN, RdbType } from '../persistence/rdb/format.js';
-import { LoadContext } from '../persistence/rdb/load-context.js';
-import { isPayload, PayloadWriter, readPayload, sealPayload } from '../persistence/rdb/payload.js';
 
 const KEY = Buffer.from('key');
 /** Nothing frees large values in the background, so the database is replaced after this much. */

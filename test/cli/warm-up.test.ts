@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import { Server } from '../../src/app/server.js';
 import { AMPLE_COMMANDS, OLD_MS, USED_COMMANDS, warmUp } from '../../src/cli/warm-up.js';
-import { nodeDisk } from '../../src/persistence/disk.js';
+import { nodeDisk } from '../../src/formats/disk.js';
 import { RealClock } from '../../src/server/clock/clock.js';
 import { Config } from '../../src/server/config/config.js';
 import { nodeFiles } from '../../src/server/config/node-files.js';

@@ -1,6 +1,6 @@
 /** Small collections that report `hashtable` or `skiplist`: they behave so, and have no heap object. */
 import { describe, expect, it } from 'vitest';
-import { RdbType } from '../../src/persistence/rdb/format.js';
+import { RdbType } from '../../src/formats/rdb/format.js';
 import { serverRig } from '../support/server-rig.js';
 
 const LONG = 'm'.repeat(100);

@@ -11,11 +11,11 @@
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createServer } from '../../src/index.js';
-import { bitLibrary } from '../../src/scripting/lua/lib/bit.js';
-import { cjsonLibrary } from '../../src/scripting/lua/lib/cjson.js';
-import { cmsgpackLibrary } from '../../src/scripting/lua/lib/cmsgpack.js';
-import { structLibrary } from '../../src/scripting/lua/lib/struct.js';
-import { LuaError, type LuaTable } from '../../src/scripting/lua/value.js';
+import { bitLibrary } from '../../src/lua/lib/bit.js';
+import { cjsonLibrary } from '../../src/lua/lib/cjson.js';
+import { cmsgpackLibrary } from '../../src/lua/lib/cmsgpack.js';
+import { structLibrary } from '../../src/lua/lib/struct.js';
+import { LuaError, type LuaTable } from '../../src/lua/value.js';
 import { FakeLua } from '../support/fake-lua.js';
 import { describeWithRedis7Or8, type RealRedis, startRealRedis } from '../support/real-redis.js';
 import { RespClient } from '../support/resp-client.js';

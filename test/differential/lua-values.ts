@@ -5,7 +5,7 @@
  * Results come back as arrays and texts that keep every bit: the number 1 is `n1`, the string "1"
  * is `s1`, a table is ['{', key, value, ...]. The order of its pairs is not compared.
  */
-import { LuaFunction, LuaTable, type LuaValue, Userdata } from '../../src/scripting/lua/value.js';
+import { LuaFunction, LuaTable, type LuaValue, Userdata } from '../../src/lua/value.js';
 import { formatG } from '../../src/text/format-g.js';
 import type { Reply } from '../support/resp-client.js';
 import type { Random } from './random.js';

@@ -2,7 +2,7 @@
 import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { isNewer } from '../../src/server/persistence/loading/left-out.js';
+import { isNewer } from '../../src/persistence/loading/left-out.js';
 import { Opened } from '../support/opened.js';
 import { redisRequirement } from '../support/real-redis.js';
 import { lacks } from '../support/requirements.js';

@@ -12,9 +12,9 @@ const MAX_LINES = 70;
 
 /** Hot loops that keep their state in local variables. Splitting them would move that state to the heap. */
 const LONG_FUNCTIONS = [
-  'src/persistence/aof/reader.ts parse',
+  'src/formats/aof/reader.ts parse',
   'src/resp/request-reader.ts parse',
-  'src/scripting/lua/lib/pattern-matcher.ts search',
+  'src/lua/lib/pattern-matcher.ts search',
   'src/text/grisu2.ts takeDigits',
 ];
 

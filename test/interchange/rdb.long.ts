@@ -8,10 +8,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
 import { valueDigest } from '../../src/commands/server/debug/digest-commands.js';
+import { LoadContext } from '../../src/formats/rdb/load-context.js';
+import { isPayload, PayloadWriter, readPayload } from '../../src/formats/rdb/payload.js';
 import { DetachedValue } from '../../src/keyspace/detached-value.js';
 import { moduleLoaders } from '../../src/modules/loaders.js';
-import { LoadContext } from '../../src/persistence/rdb/load-context.js';
-import { isPayload, PayloadWriter, readPayload } from '../../src/persistence/rdb/payload.js';
 import { HandlerRig } from '../support/handler-rig.js';
 import { readRdb, writeRdb } from '../support/rdb-file.js';
 import {

@@ -3,9 +3,9 @@
 import { Cluster } from 'ioredis';
 import { createClient } from 'redis';
 import { expect, test } from 'vitest';
-import { startControlled } from '../../src/library/controls/controlled-server.js';
-import { createSibling } from '../../src/library/remote/connection.js';
-import { controlUrl, type Plan } from '../../src/library/remote/descriptor.js';
+import { startControlled } from '../../src/testing/controls/controlled-server.js';
+import { createSibling } from '../../src/testing/remote/connection.js';
+import { controlUrl, type Plan } from '../../src/testing/remote/descriptor.js';
 import { Opened } from '../support/opened.js';
 import { freePort, isPortFree } from '../support/ports.js';
 

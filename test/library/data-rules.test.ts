@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { parseRunOptions } from '../../src/cli/run/options.js';
 import { createServer, spawnServer } from '../../src/index.js';
-import { startControlled } from '../../src/library/controls/controlled-server.js';
 import { FORM_DEFAULTS } from '../../src/library/form-defaults.js';
-import { closableHandle } from '../../src/library/remote/spawn.js';
+import { startControlled } from '../../src/testing/controls/controlled-server.js';
+import { closableHandle } from '../../src/testing/remote/spawn.js';
 import { Opened } from '../support/opened.js';
 
 const opened = new Opened();

@@ -5,8 +5,8 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import * as respd from '../../src/index.js';
-import { errorOfText, errorText } from '../../src/library/remote/errors.js';
-import { startForTests } from '../../src/library/remote/setup-test-server.js';
+import { errorOfText, errorText } from '../../src/testing/remote/errors.js';
+import { startForTests } from '../../src/testing/remote/setup-test-server.js';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
 

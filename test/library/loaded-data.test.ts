@@ -12,11 +12,11 @@ import {
   sharedServer,
   spawnServer,
 } from '../../src/index.js';
-import { startControlled } from '../../src/library/controls/controlled-server.js';
 import { variablesOf } from '../../src/library/environment.js';
-import { createSibling } from '../../src/library/remote/connection.js';
-import { startForTests } from '../../src/library/remote/setup-test-server.js';
-import { closableHandle } from '../../src/library/remote/spawn.js';
+import { startControlled } from '../../src/testing/controls/controlled-server.js';
+import { createSibling } from '../../src/testing/remote/connection.js';
+import { startForTests } from '../../src/testing/remote/setup-test-server.js';
+import { closableHandle } from '../../src/testing/remote/spawn.js';
 import { Opened } from '../support/opened.js';
 
 const OPTION = 'test-reset-keeps-loaded-data';

@@ -10,7 +10,7 @@ import {
   spawnSentinels,
   spawnServer,
 } from '../../src/index.js';
-import { server as handle } from '../../src/runners/test.js';
+import { server as handle } from '../../src/testing/runners/test.js';
 import { Opened } from '../support/opened.js';
 
 const opened = new Opened();

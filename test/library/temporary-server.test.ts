@@ -2,9 +2,9 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { startControlled } from '../../src/library/controls/controlled-server.js';
 import { startServer } from '../../src/library/create-server.js';
-import { temporaryOptions } from '../../src/library/testing/temporary-server.js';
+import { temporaryOptions } from '../../src/library/helpers/temporary-server.js';
+import { startControlled } from '../../src/testing/controls/controlled-server.js';
 import { Opened } from '../support/opened.js';
 
 const opened = new Opened();

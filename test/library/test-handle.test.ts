@@ -5,12 +5,12 @@ import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { CreateServerOptions } from '../../src/index.js';
-import { startControlled } from '../../src/library/controls/controlled-server.js';
 import { setVariables, variablesOf } from '../../src/library/environment.js';
-import { guardConnections } from '../../src/library/remote/connection-guard.js';
-import { testVariables } from '../../src/library/remote/descriptor.js';
-import { startForRunner } from '../../src/runners/start.js';
-import { server } from '../../src/runners/test.js';
+import { startControlled } from '../../src/testing/controls/controlled-server.js';
+import { guardConnections } from '../../src/testing/remote/connection-guard.js';
+import { testVariables } from '../../src/testing/remote/descriptor.js';
+import { startForRunner } from '../../src/testing/runners/start.js';
+import { server } from '../../src/testing/runners/test.js';
 import { Opened } from '../support/opened.js';
 import { useOwnEnvironment } from '../support/own-environment.js';
 

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { WordLists } from '../../src/library/testing/word-lists.js';
+import { WordLists } from '../../src/library/helpers/word-lists.js';
 
 test('word lists come back as they were added, whatever their sizes', async () => {
   const size = fc.oneof(fc.nat(20), fc.nat(3000), fc.constant(1_100_000));

@@ -2,10 +2,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Arena } from '../../src/datastructs/memory/arena.js';
+import { Snapshot } from '../../src/formats/snapshot/snapshot.js';
 import type { CreateServerOptions } from '../../src/index.js';
 import { defragment } from '../../src/keyspace/defrag/pass.js';
 import { Keyspace } from '../../src/keyspace/keyspace.js';
-import { Snapshot } from '../../src/persistence/snapshot/snapshot.js';
 import { ManualClock } from '../../src/server/clock/clock.js';
 import { Opened } from '../support/opened.js';
 import { recount } from '../support/recount.js';

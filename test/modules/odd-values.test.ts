@@ -1,9 +1,9 @@
 /** Values that Redis and its modules write and load, although they break an invariant of the type. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { ChunkWriter } from '../../src/persistence/rdb/chunk-writer.js';
-import { moduleId } from '../../src/persistence/rdb/format.js';
-import { PartWriter } from '../../src/persistence/rdb/module-parts.js';
+import { ChunkWriter } from '../../src/formats/rdb/chunk-writer.js';
+import { moduleId } from '../../src/formats/rdb/format.js';
+import { PartWriter } from '../../src/formats/rdb/module-parts.js';
 import { fileOf, payloadOf, startOn } from '../support/foreign-data.js';
 import { Opened } from '../support/opened.js';
 import { ask, run, showReply, text } from '../support/resp-client.js';

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { ChunkWriter } from '../../src/formats/rdb/chunk-writer.js';
+import { sealPayload } from '../../src/formats/rdb/payload.js';
 import type { CreateServerOptions } from '../../src/index.js';
-import { ChunkWriter } from '../../src/persistence/rdb/chunk-writer.js';
-import { sealPayload } from '../../src/persistence/rdb/payload.js';
 import { Nodes } from '../cluster/nodes.js';
 import { readCommands } from '../support/aof-file.js';
 import { Opened } from '../support/opened.js';

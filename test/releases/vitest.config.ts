@@ -9,6 +9,23 @@ import { SETUP } from '../../vitest.config.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
+/** The folders of the last release's `src` that have another name today. The first match applies. */
+const MOVED = Object.entries({
+  'server/persistence/': 'persistence/',
+  'persistence/': 'formats/',
+  'scripting/lua/': 'lua/',
+  'library/controls/': 'testing/controls/',
+  'library/remote/': 'testing/remote/',
+  'library/testing/': 'library/helpers/',
+  'runners/': 'testing/runners/',
+  'tools/': 'cli/tools/',
+});
+
+function todaysName(name: string): string {
+  const [old = '', today = ''] = MOVED.find(([folder]) => name.startsWith(folder)) ?? [];
+  return today + name.slice(old.length);
+}
+
 export default defineConfig({
   root: process.cwd(),
   plugins: [
@@ -17,7 +34,7 @@ export default defineConfig({
       enforce: 'pre',
       resolveId(id, importer = '') {
         const path = id.startsWith('/src/') ? id.slice(1) : resolve(dirname(importer), id);
-        const name = relative('src', path);
+        const name = todaysName(relative('src', path));
         if (name.startsWith('..')) return undefined;
         // The web UI is built for the browser, into another folder.
         if (name.startsWith('web/page/')) return join(ROOT, 'src', name.replace(/js$/, 'ts'));

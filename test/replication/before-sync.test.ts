@@ -1,7 +1,7 @@
 // @slow
 /** The default of `replica-refuse-empty-master`, with whole servers on a simulated clock and network. */
 import { describe, expect, test } from 'vitest';
-import { readAuxFields } from '../../src/persistence/rdb/aux-fields.js';
+import { readAuxFields } from '../../src/formats/rdb/aux-fields.js';
 import { ReplyError } from '../../src/resp/reply-error.js';
 import { HELLO_CHANNEL } from '../../src/server/api/replication/replication.js';
 import { DataServer, SentinelServer } from '../simulation/sentinel/servers/machines.js';

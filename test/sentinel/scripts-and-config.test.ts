@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { nodeDisk } from '../../src/persistence/disk.js';
-import { replaceSmallFileLater } from '../../src/persistence/small-file.js';
+import { nodeDisk } from '../../src/formats/disk.js';
+import { replaceSmallFileLater } from '../../src/formats/small-file.js';
 import { ScriptQueue } from '../../src/sentinel/script-queue.js';
 import { failure } from '../support/memory-disk.js';
 import { Opened } from '../support/opened.js';

@@ -2,7 +2,7 @@
  * A simulated disk: syncs take time, it can fill up or fail, and a power failure keeps a random part of the
  * unsynced data.
  */
-import type { Done } from '../../src/persistence/disk.js';
+import type { Done } from '../../src/formats/disk.js';
 import { failure, MemoryDisk } from '../support/memory-disk.js';
 import type { Draws } from './random.js';
 import type { Host } from './world.js';

@@ -1,8 +1,9 @@
 /** AOF helpers for tests: serializes a keyspace as commands, and parses an AOF into commands. */
+
+import { CommandFormat } from '../../src/formats/aof/command-format.js';
+import { AofReader, type AofVerdict } from '../../src/formats/aof/reader.js';
+import { ChunkWriter } from '../../src/formats/rdb/chunk-writer.js';
 import type { Keyspace } from '../../src/keyspace/keyspace.js';
-import { CommandFormat } from '../../src/persistence/aof/command-format.js';
-import { AofReader, type AofVerdict } from '../../src/persistence/aof/reader.js';
-import { ChunkWriter } from '../../src/persistence/rdb/chunk-writer.js';
 
 /** Serializes all keys as commands. @param stepBytes bytes per step for a large collection */
 export function writeCommands(keyspace: Keyspace, stepBytes = 64 * 1024): Buffer {

@@ -1,8 +1,9 @@
 /** Runs respd-check-rdb and respd-check-aof in this process. Output is latin1. */
-import { nodeDisk } from '../../src/persistence/disk.js';
-import { runCheckAof } from '../../src/tools/check-aof/command.js';
-import { runCheckRdb } from '../../src/tools/check-rdb/command.js';
-import { reportRdb } from '../../src/tools/check-rdb/report.js';
+
+import { runCheckAof } from '../../src/cli/tools/check-aof/command.js';
+import { runCheckRdb } from '../../src/cli/tools/check-rdb/command.js';
+import { reportRdb } from '../../src/cli/tools/check-rdb/report.js';
+import { nodeDisk } from '../../src/formats/disk.js';
 
 export interface CheckResult {
   code: number | null;

@@ -2,9 +2,9 @@
  * A stub Lua runtime for testing the libraries without the interpreter. Errors are reported at line
  * 1 of `user_script`, and the test controls when a time slice ends.
  */
-import { BAIL } from '../../src/scripting/lua/call.js';
-import { numberToString } from '../../src/scripting/lua/number-text.js';
-import { type LuaRuntime, PAUSE } from '../../src/scripting/lua/runtime.js';
+import { BAIL } from '../../src/lua/call.js';
+import { numberToString } from '../../src/lua/number-text.js';
+import { type LuaRuntime, PAUSE } from '../../src/lua/runtime.js';
 import {
   LuaError,
   LuaFunction,
@@ -15,7 +15,7 @@ import {
   type SteppedBody,
   type Steps,
   typeName,
-} from '../../src/scripting/lua/value.js';
+} from '../../src/lua/value.js';
 
 export class FakeLua implements LuaRuntime {
   readonly globals = new LuaTable();

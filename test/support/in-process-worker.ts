@@ -3,19 +3,19 @@
  * file as the child process, and the test can stall it, kill it or make it fail.
  */
 import { Writable } from 'node:stream';
-import { type Disk, nodeDisk } from '../../src/persistence/disk.js';
+import { type Disk, nodeDisk } from '../../src/formats/disk.js';
 import {
   FRAME_HEAD_BYTES,
   FrameKind,
   type SaveAnswer,
   type SaveJob,
-} from '../../src/persistence/snapshot/frames.js';
-import { SaveWorker } from '../../src/persistence/snapshot/save-worker.js';
+} from '../../src/formats/snapshot/frames.js';
+import { SaveWorker } from '../../src/formats/snapshot/save-worker.js';
 import type {
   WorkerEvents,
   WorkerLauncher,
   WorkerProcess,
-} from '../../src/persistence/snapshot/worker-process.js';
+} from '../../src/formats/snapshot/worker-process.js';
 
 const SIGKILL = 9;
 

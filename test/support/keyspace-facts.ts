@@ -1,9 +1,9 @@
 /** Describes a keyspace in full, for comparing two servers. */
 import { valueDigest } from '../../src/commands/server/debug/digest-commands.js';
+import { PayloadWriter } from '../../src/formats/rdb/payload.js';
 import { HashFields } from '../../src/keyspace/hash/hash-fields.js';
 import type { Keyspace } from '../../src/keyspace/keyspace.js';
 import { Kind } from '../../src/keyspace/kinds.js';
-import { PayloadWriter } from '../../src/persistence/rdb/payload.js';
 
 /** One line per key: database, name, expiry time, digest, and stream state or field TTLs. */
 export function keyspaceFacts(keyspace: Keyspace): string[] {

@@ -1,8 +1,8 @@
 /** Makes scripts restart at a chosen point, and runs programs that print. */
 import { onTestFinished, vi } from 'vitest';
-import { Attempt, DirectAttempt, MAX_DIRECT_DEPTH } from '../../src/scripting/lua/attempt.js';
-import { Evaluation } from '../../src/scripting/lua/evaluate/evaluation.js';
-import { Lua } from '../../src/scripting/lua/lua.js';
+import { Attempt, DirectAttempt, MAX_DIRECT_DEPTH } from '../../src/lua/attempt.js';
+import { Evaluation } from '../../src/lua/evaluate/evaluation.js';
+import { Lua } from '../../src/lua/lua.js';
 
 const PRINT =
   "local function print(...) for i = 1, select('#', ...) do redis.call('RPUSH', 'out', tostring((select(i, ...)))) end end";

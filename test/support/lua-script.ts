@@ -1,8 +1,8 @@
 /** Runs Lua source with all libraries loaded, for tests of those libraries. */
-import { LuaRandom } from '../../src/scripting/lua/lib/math-random.js';
-import { Lua, type LuaOptions } from '../../src/scripting/lua/lua.js';
-import { openLibraries } from '../../src/scripting/lua/sandbox.js';
-import type { LuaValue } from '../../src/scripting/lua/value.js';
+import { LuaRandom } from '../../src/lua/lib/math-random.js';
+import { Lua, type LuaOptions } from '../../src/lua/lua.js';
+import { openLibraries } from '../../src/lua/sandbox.js';
+import type { LuaValue } from '../../src/lua/value.js';
 import { expectSameInAttempts } from './lua-tiers.js';
 
 export interface Script {

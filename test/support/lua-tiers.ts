@@ -1,10 +1,10 @@
 /** Runs Lua source in every tier. */
 import { expect } from 'vitest';
-import { list, RESTART } from '../../src/scripting/lua/call.js';
-import type { Lua } from '../../src/scripting/lua/lua.js';
-import type { LuaRun } from '../../src/scripting/lua/run.js';
-import { isRestartable } from '../../src/scripting/lua/tiers.js';
-import { LuaError, LuaTable, type LuaValue, typeName } from '../../src/scripting/lua/value.js';
+import { list, RESTART } from '../../src/lua/call.js';
+import type { Lua } from '../../src/lua/lua.js';
+import type { LuaRun } from '../../src/lua/run.js';
+import { isRestartable } from '../../src/lua/tiers.js';
+import { LuaError, LuaTable, type LuaValue, typeName } from '../../src/lua/value.js';
 
 function shown(value: LuaValue, depth = 0): unknown {
   if (typeof value !== 'object') return value;

@@ -10,7 +10,7 @@
  * bytes, which zeros may follow. The argument of `crash` decides how much.
  */
 import { dirname } from 'node:path';
-import type { Disk, Done, FileStat, OpenMode } from '../../src/persistence/disk.js';
+import type { Disk, Done, FileStat, OpenMode } from '../../src/formats/disk.js';
 import { MemoryFile } from './memory-file.js';
 
 /** A directory entry that was created, replaced or removed. */

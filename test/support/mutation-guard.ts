@@ -13,12 +13,12 @@
  */
 import type { Server } from '../../src/app/server.js';
 import { valueDigest } from '../../src/commands/server/debug/digest-commands.js';
+import { RDB_VERSION_MAX } from '../../src/formats/rdb/format.js';
+import { PayloadWriter } from '../../src/formats/rdb/payload.js';
 import type { Database } from '../../src/keyspace/database.js';
 import { isObject, Kind } from '../../src/keyspace/kinds.js';
 import type { ModuleValue } from '../../src/keyspace/module/module-value.js';
 import { TDigest } from '../../src/modules/sketches/t-digest.js';
-import { RDB_VERSION_MAX } from '../../src/persistence/rdb/format.js';
-import { PayloadWriter } from '../../src/persistence/rdb/payload.js';
 import type { Args } from '../../src/resp/args.js';
 import { PropagateTo } from '../../src/server/api/propagation.js';
 import { entriesChangedInPlace } from '../../src/server/execution/snapshot-wait.js';

@@ -5,8 +5,8 @@
  * too.
  */
 import { coreCommands } from '../../src/commands/index.js';
+import { PayloadWriter } from '../../src/formats/rdb/payload.js';
 import { Keyspace } from '../../src/keyspace/keyspace.js';
-import { PayloadWriter } from '../../src/persistence/rdb/payload.js';
 import { type Form, formsOf } from '../differential/forms.js';
 import { latin1 } from '../differential/pools.js';
 import { Random } from '../differential/random.js';

@@ -1,11 +1,12 @@
 /** Writes and reads whole RDB files synchronously, for tests. */
+
+import { CRC64_BYTES, Crc64 } from '../../src/formats/crc64.js';
+import { ChunkWriter } from '../../src/formats/rdb/chunk-writer.js';
+import { type EncoderSettings, EntryEncoder } from '../../src/formats/rdb/entry-encoder.js';
+import { FileWriter } from '../../src/formats/rdb/file-writer.js';
+import { RdbReader, type RdbReaderOptions } from '../../src/formats/rdb/reader.js';
 import type { Keyspace } from '../../src/keyspace/keyspace.js';
 import { moduleLoaders } from '../../src/modules/loaders.js';
-import { CRC64_BYTES, Crc64 } from '../../src/persistence/crc64.js';
-import { ChunkWriter } from '../../src/persistence/rdb/chunk-writer.js';
-import { type EncoderSettings, EntryEncoder } from '../../src/persistence/rdb/entry-encoder.js';
-import { FileWriter } from '../../src/persistence/rdb/file-writer.js';
-import { RdbReader, type RdbReaderOptions } from '../../src/persistence/rdb/reader.js';
 
 export interface WriteOptions extends EncoderSettings {
   readonly compresses?: boolean;

@@ -2,7 +2,7 @@
  * Records propagated commands by encoding them as for the AOF or a replica, and parsing the bytes
  * back.
  */
-import { CommandBuffer } from '../../src/persistence/aof/command-buffer.js';
+import { CommandBuffer } from '../../src/formats/aof/command-buffer.js';
 import type { Args } from '../../src/resp/args.js';
 import { encodeRequest } from '../../src/resp/encode-request.js';
 import { PropagateTo } from '../../src/server/api/propagation.js';

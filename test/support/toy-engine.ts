@@ -11,8 +11,7 @@
  *     fail ERR no           fails with this error, at line 1
  *     function f [flag …]   in a library: registers the lines up to `end` as a function
  */
-import type { Args } from '../../src/resp/args.js';
-import type { ReplyWriter } from '../../src/resp/reply-writer.js';
+
 import {
   type Execution,
   type LibraryHost,
@@ -21,7 +20,9 @@ import {
   type ScriptFailure,
   type ScriptHost,
   ScriptSyntaxError,
-} from '../../src/scripting/engine.js';
+} from '../../src/lua/host/engine.js';
+import type { Args } from '../../src/resp/args.js';
+import type { ReplyWriter } from '../../src/resp/reply-writer.js';
 
 const WORDS = new Set(['call', 'pause', 'loop', 'hold', 'fail', 'function', 'end']);
 

@@ -5,11 +5,11 @@
  */
 import { expect, test } from 'vitest';
 import { atOnce } from '../../src/datastructs/work.js';
+import { ChunkWriter } from '../../src/formats/rdb/chunk-writer.js';
+import { ModuleOpcode, moduleId } from '../../src/formats/rdb/format.js';
+import { PartReader, PartWriter } from '../../src/formats/rdb/module-parts.js';
 import type { RespdServer } from '../../src/index.js';
 import type { ModuleValue } from '../../src/keyspace/module/module-value.js';
-import { ChunkWriter } from '../../src/persistence/rdb/chunk-writer.js';
-import { ModuleOpcode, moduleId } from '../../src/persistence/rdb/format.js';
-import { PartReader, PartWriter } from '../../src/persistence/rdb/module-parts.js';
 import { payloadOf, startOn } from '../support/foreign-data.js';
 import { Opened } from '../support/opened.js';
 import { showReply, wordsOf } from '../support/resp-client.js';

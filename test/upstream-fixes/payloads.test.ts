@@ -1,6 +1,6 @@
 /** Inconsistent RESTORE payloads that Redis or Valkey once accepted. They are built from the format. */
 import { expect, test } from 'vitest';
-import { emptyKeyspace } from '../persistence/rdb-support.js';
+import { emptyKeyspace } from '../formats/rdb-support.js';
 import { Opened } from '../support/opened.js';
 import { readRdb } from '../support/rdb-file.js';
 import { showReply } from '../support/resp-client.js';

@@ -1,5 +1,5 @@
 /** How the emulated server's scripts differ in their numbers, their cache and their errors. */
-import type { ScriptFailure } from '../../scripting/engine.js';
+import type { ScriptFailure } from '../../lua/host/engine.js';
 import type { ScriptDialect } from '../../server/api/emulation.js';
 import { isAmong } from '../../server/config/server-versions.js';
 import type { EmulatedServer } from '../../server/config/types/emulated-server.js';

@@ -6,6 +6,10 @@
 import type { Defragmenter } from '../../keyspace/defrag/defragmenter.js';
 import type { ExpireCycle } from '../../keyspace/expire-cycle.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
+import type { AppendOnly } from '../../persistence/aof/append-only.js';
+import type { DiskCopies } from '../../persistence/own-copies.js';
+import type { RdbSaves } from '../../persistence/rdb/saves.js';
+import type { Snapshots } from '../../persistence/snapshots.js';
 import type { Replication } from '../../replication/replication.js';
 import type { Sentinel } from '../../sentinel/sentinel.js';
 import type { ClientRegistry } from '../../server/api/client.js';
@@ -26,10 +30,6 @@ import type { Compression } from '../../server/memory/compression.js';
 import type { MemoryLimit } from '../../server/memory/memory-limit.js';
 import type { ListenerFacts } from '../../server/network/listeners.js';
 import type { CertificateExpiries } from '../../server/network/tls/certificate-expiry.js';
-import type { AppendOnly } from '../../server/persistence/aof/append-only.js';
-import type { DiskCopies } from '../../server/persistence/own-copies.js';
-import type { RdbSaves } from '../../server/persistence/rdb/saves.js';
-import type { Snapshots } from '../../server/persistence/snapshots.js';
 import type { Stats } from '../../server/stats.js';
 import type { ClientPeaks } from './client-peaks.js';
 

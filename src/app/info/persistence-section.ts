@@ -1,5 +1,5 @@
 /** INFO persistence: RDB saves, the AOF, and loading. */
-import type { AppendOnly } from '../../server/persistence/aof/append-only.js';
+import type { AppendOnly } from '../../persistence/aof/append-only.js';
 import type { InfoLines, InfoSection, LoadProgress } from './context.js';
 import { fixed2 } from './section-text.js';
 

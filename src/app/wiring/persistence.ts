@@ -1,10 +1,11 @@
 /**
  * Wires RDB files and the AOF, and the propagation of writes that feeds the AOF and the replicas.
  */
+
+import { ProcessLauncher } from '../../formats/snapshot/process-launcher.js';
 import { moduleLoaders } from '../../modules/loaders.js';
-import { ProcessLauncher } from '../../persistence/snapshot/process-launcher.js';
+import { Persistence } from '../../persistence/persistence.js';
 import { reachableAt } from '../../server/network/listeners.js';
-import { Persistence } from '../../server/persistence/persistence.js';
 import { Propagation } from '../../server/propagation/propagation.js';
 import type { ServerOptions } from '../server-options.js';
 import type { WiredServer } from './wired-server.js';

@@ -4,7 +4,7 @@
  */
 import { Cluster } from '../../cluster/cluster.js';
 import { Routes } from '../../cluster/routes.js';
-import { nodeDisk } from '../../persistence/disk.js';
+import { nodeDisk } from '../../formats/disk.js';
 import { onDemand } from '../../platform/on-demand.js';
 import { Replication } from '../../replication/replication.js';
 import { Sentinel } from '../../sentinel/sentinel.js';

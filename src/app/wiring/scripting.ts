@@ -1,9 +1,10 @@
 /** Wires scripts and functions. The Lua engine is loaded when the first script arrives. */
+
+import { LuaEngine, type LuaEngineOptions } from '../../lua/engine.js';
+import { LateEngine } from '../../lua/host/late-engine.js';
 import { moduleLoaders } from '../../modules/loaders.js';
 import { onDemand } from '../../platform/on-demand.js';
 import { versionNumber } from '../../platform/version.js';
-import { LateEngine } from '../../scripting/late-engine.js';
-import { LuaEngine, type LuaEngineOptions } from '../../scripting/lua/engine.js';
 import { OUT_OF_MEMORY, ServerGate } from '../../server/execution/gate.js';
 import { DebugForks } from '../../server/scripting/debug-forks.js';
 import { ScriptSlots } from '../../server/scripting/script-slots.js';

@@ -10,6 +10,8 @@
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Routes } from '../../cluster/routes.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
+import type { DataDirectory } from '../../persistence/data-directory.js';
+import type { Persistence } from '../../persistence/persistence.js';
 import type { Replication } from '../../replication/replication.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Sentinel } from '../../sentinel/sentinel.js';
@@ -45,8 +47,6 @@ import type { Monitors } from '../../server/observability/monitors.js';
 import type { SlowCommands } from '../../server/observability/slow-commands.js';
 import type { SlowLog } from '../../server/observability/slowlog.js';
 import type { Traffic } from '../../server/observability/traffic.js';
-import type { DataDirectory } from '../../server/persistence/data-directory.js';
-import type { Persistence } from '../../server/persistence/persistence.js';
 import type { Propagation } from '../../server/propagation/propagation.js';
 import type { Pubsub } from '../../server/pubsub/pubsub.js';
 import type { Scripting } from '../../server/scripting/scripting.js';

@@ -3,8 +3,8 @@
  * the server, and loads each tool only when it runs, because health checks start it every few seconds.
  */
 
-import { DESCRIPTOR_VARIABLE } from '../../library/remote/descriptor.js';
 import { CommandError } from '../../server/network/link.js';
+import { DESCRIPTOR_VARIABLE } from '../../testing/remote/descriptor.js';
 import { hideSecretArguments } from '../process-arguments.js';
 import { UsageError } from '../usage-error.js';
 import { type ClientOptions, type Program, parseClientOptions } from './client-options.js';

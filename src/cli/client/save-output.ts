@@ -4,7 +4,7 @@ import { createWriteStream, statSync } from 'node:fs';
 import { realpath, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { openNewFile } from '../../persistence/new-file.js';
+import { openNewFile } from '../../formats/new-file.js';
 
 /** A regular file appears, or is replaced, only when it is complete: the old one may be a backup. */
 export async function saveOutput(

@@ -4,9 +4,9 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { firstNodesFiles } from '../../cluster/bootstrap.js';
 import { ID_LENGTH } from '../../cluster/bus/packet.js';
+import { nodeDisk } from '../../formats/disk.js';
+import { hasFile } from '../../formats/small-file.js';
 import { MAX_NODES } from '../../library/own-options.js';
-import { nodeDisk } from '../../persistence/disk.js';
-import { hasFile } from '../../persistence/small-file.js';
 import { BUS_PORT_OFFSET } from '../../server/api/cluster/cluster.js';
 import { UsageError } from '../usage-error.js';
 import type { ClusterShape } from './cluster-options.js';

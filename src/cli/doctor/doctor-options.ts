@@ -1,7 +1,7 @@
 /** The arguments of `respd doctor`. The client parses those for the connection. */
 import { parseAddress } from '../../cluster/nodes-table.js';
 import { CHECK_IDS } from '../../doctor/examine.js';
-import { DESCRIPTOR_VARIABLE } from '../../library/remote/descriptor.js';
+import { DESCRIPTOR_VARIABLE } from '../../testing/remote/descriptor.js';
 import { type ClientOptions, parseClientOptions } from '../client/client-options.js';
 import { UsageError } from '../usage-error.js';
 

@@ -7,9 +7,9 @@ import {
   MAX_NODES,
   PROCESS_DIRECTIVES,
 } from '../../library/own-options.js';
-import type { Plan } from '../../library/remote/descriptor.js';
 import type { Option } from '../../server/config/command-line.js';
 import { DIRECTIVES, findDirective } from '../../server/config/directives/index.js';
+import type { Plan } from '../../testing/remote/descriptor.js';
 import { givenDirectives } from '../given-directives.js';
 import { OptionList } from '../option-list.js';
 import { UsageError } from '../usage-error.js';

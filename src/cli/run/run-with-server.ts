@@ -1,28 +1,28 @@
 /**
  * `respd run -- COMMAND`, and `respd --test-controls`, which is the same without a command. The server
  * runs in this process, so it cannot outlive it. The exception is the server of a `--dir`, which is
- * shared (library/remote/directory.ts) unless it is private.
+ * shared (testing/remote/directory.ts) unless it is private.
  */
 import { isAbsolute, normalize, resolve } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isatty } from 'node:tty';
-import { startControlled } from '../../library/controls/controlled-server.js';
 import { DataFolder } from '../../library/data-folder.js';
 import { setVariables } from '../../library/environment.js';
 import { FORM_DEFAULTS } from '../../library/form-defaults.js';
 import { keepAwake } from '../../library/keep-awake.js';
+import { clearTimeout, setTimeout } from '../../platform/timers.js';
+import { ConfigError } from '../../server/config/config-error.js';
+import { startControlled } from '../../testing/controls/controlled-server.js';
 import {
   controlUrl,
   DRAIN_MS,
   type Plan,
   type RunServer,
   testVariables,
-} from '../../library/remote/descriptor.js';
-import { joinDirectory } from '../../library/remote/directory.js';
-import { forgetWarnings } from '../../library/remote/run-warnings.js';
-import { clearTimeout, setTimeout } from '../../platform/timers.js';
-import { ConfigError } from '../../server/config/config-error.js';
+} from '../../testing/remote/descriptor.js';
+import { joinDirectory } from '../../testing/remote/directory.js';
+import { forgetWarnings } from '../../testing/remote/run-warnings.js';
 import { writeAddresses } from '../addresses-file.js';
 import { onParentExit } from '../parent-watch.js';
 import { COPY_WINDOW_MS } from '../repeated-signal.js';

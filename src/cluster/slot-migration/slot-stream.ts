@@ -18,12 +18,12 @@
 
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { Work } from '../../datastructs/work.js';
+import { EntryCommands } from '../../formats/aof/entry-commands.js';
+import { ChunkWriter } from '../../formats/rdb/chunk-writer.js';
 import type { Database } from '../../keyspace/database.js';
 import { slotOfName } from '../../keyspace/key-slot.js';
 import { Kind } from '../../keyspace/kinds.js';
 import type { ModuleValue } from '../../keyspace/module/module-value.js';
-import { EntryCommands } from '../../persistence/aof/entry-commands.js';
-import { ChunkWriter } from '../../persistence/rdb/chunk-writer.js';
 import { Args } from '../../resp/args.js';
 import { encodedBytesMax, writeArgs } from '../../resp/encode-args.js';
 import { PropagateTo } from '../../server/api/propagation.js';

@@ -1,6 +1,6 @@
 /**
  * BACKUP: produces files that hold the dataset at a chosen instant (see
- * server/persistence/backup.ts).
+ * persistence/backup.ts).
  */
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';

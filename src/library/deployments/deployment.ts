@@ -10,6 +10,12 @@ import { CommandError } from '../../server/network/link.js';
 import type { ServerContext } from '../embedded-boot.js';
 import { EmbeddedServer } from '../embedded-server.js';
 import { FORM_DEFAULTS } from '../form-defaults.js';
+import { clear, DataCopy } from '../helpers/data-copy.js';
+import type { FirstCommands } from '../helpers/first-data.js';
+import { heldCommandsRun } from '../helpers/interception.js';
+import { KEEPS_LOADED_DATA } from '../helpers/loaded-data.js';
+import { seed } from '../helpers/seeding.js';
+import { StreamReaders } from '../helpers/stream-readers.js';
 import { keepAwake } from '../keep-awake.js';
 import {
   expect,
@@ -20,12 +26,6 @@ import {
   type StartOptions,
 } from '../own-options.js';
 import type { AdvanceOptions } from '../server-types.js';
-import { clear, DataCopy } from '../testing/data-copy.js';
-import type { FirstCommands } from '../testing/first-data.js';
-import { heldCommandsRun } from '../testing/interception.js';
-import { KEEPS_LOADED_DATA } from '../testing/loaded-data.js';
-import { seed } from '../testing/seeding.js';
-import { StreamReaders } from '../testing/stream-readers.js';
 import { until } from '../until.js';
 import { credentialsProblem, nodeUserOptions } from './credentials.js';
 import { Member } from './member.js';

@@ -8,9 +8,9 @@
  *     checksum 5d1f09c2         the CRC-32 of the lines above
  */
 import { join } from 'node:path';
-import { crc32 } from '../../persistence/crc32.js';
-import type { Disk } from '../../persistence/disk.js';
-import { readSmallFile, replaceSmallFile } from '../../persistence/small-file.js';
+import { crc32 } from '../../formats/crc32.js';
+import type { Disk } from '../../formats/disk.js';
+import { readSmallFile, replaceSmallFile } from '../../formats/small-file.js';
 import type { Config } from '../../server/api/config.js';
 import { type GroupSeat, seatText } from '../../server/config/types/group.js';
 import { systemErrorText } from '../../text/system-error.js';

@@ -5,7 +5,7 @@
  *     as a replica    joins its master before PSYNC (handshake-steps.ts), and acknowledges after each turn
  *     as the master   seeks a term, and holds output until another member has it (leadership.ts)
  */
-import type { GroupRecord } from '../../persistence/group-record.js';
+import type { GroupRecord } from '../../formats/group-record.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Client } from '../../server/clients/client.js';
 import { NONE_HELD } from '../../server/clients/turn.js';

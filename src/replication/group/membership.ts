@@ -1,5 +1,5 @@
 /** Applies `synchronous-group`: makes the server a member of a group, at startup or by CONFIG SET. */
-import type { Disk } from '../../persistence/disk.js';
+import type { Disk } from '../../formats/disk.js';
 import { onDemand } from '../../platform/on-demand.js';
 import type { Config } from '../../server/config/config.js';
 import { type GroupSeat, groupConflict, seatText } from '../../server/config/types/group.js';

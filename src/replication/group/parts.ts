@@ -1,5 +1,6 @@
 /** The parts of the server that a member of a synchronous group works with. */
 import type { Keyspace } from '../../keyspace/keyspace.js';
+import type { Persistence } from '../../persistence/persistence.js';
 import type { Call } from '../../server/api/call.js';
 import type { Clock } from '../../server/api/clock.js';
 import type { Log } from '../../server/api/log.js';
@@ -9,7 +10,6 @@ import type { Turn } from '../../server/clients/turn.js';
 import type { Config } from '../../server/config/config.js';
 import type { Execution } from '../../server/execution/execution.js';
 import type { Gate } from '../../server/execution/gate.js';
-import type { Persistence } from '../../server/persistence/persistence.js';
 import type { Propagation } from '../../server/propagation/propagation.js';
 import type { ReplicationCounters } from '../counters.js';
 import type { Failover } from '../failover.js';

@@ -3,7 +3,7 @@
  * transfer has its own file position, so a slow replica delays no other. The file is held open,
  * because the next save may replace it. Redis: `sendBulkToSlave`.
  */
-import type { Disk } from '../../persistence/disk.js';
+import type { Disk } from '../../formats/disk.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Replica } from './replica.js';
 

@@ -9,13 +9,13 @@
  * keeps its temporary name, and is unlinked once the transfers have opened it.
  */
 import { join } from 'node:path';
-import type { Disk } from '../../persistence/disk.js';
-import { RdbVersion } from '../../persistence/rdb/format.js';
+import type { Disk } from '../../formats/disk.js';
+import { RdbVersion } from '../../formats/rdb/format.js';
+import type { RdbSaves } from '../../persistence/rdb/saves.js';
 import type { Clock } from '../../server/api/clock.js';
 import type { Config } from '../../server/api/config.js';
 import type { Log } from '../../server/api/log.js';
 import type { StreamPosition } from '../../server/api/replication/replication.js';
-import type { RdbSaves } from '../../server/persistence/rdb/saves.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { ReplicationCounters } from '../counters.js';
 import { isPersistent, staysWithoutFile } from '../sync-file.js';

@@ -2,17 +2,17 @@
  * Diskless full sync: the snapshot is streamed to all waiting replicas while it is produced. Redis:
  * `rdbSaveToSlavesSockets`.
  */
-import { Crc64 } from '../../persistence/crc64.js';
-import { ChunkWriter } from '../../persistence/rdb/chunk-writer.js';
-import type { Clock } from '../../server/api/clock.js';
-import type { Config } from '../../server/api/config.js';
-import type { Log } from '../../server/api/log.js';
+import { Crc64 } from '../../formats/crc64.js';
+import { ChunkWriter } from '../../formats/rdb/chunk-writer.js';
 import {
   type RdbSettingsParts,
   type SyncEncoding,
   streamedRdb,
-} from '../../server/persistence/rdb/settings.js';
-import { type Copy, SIGUSR1, type Snapshots } from '../../server/persistence/snapshots.js';
+} from '../../persistence/rdb/settings.js';
+import { type Copy, SIGUSR1, type Snapshots } from '../../persistence/snapshots.js';
+import type { Clock } from '../../server/api/clock.js';
+import type { Config } from '../../server/api/config.js';
+import type { Log } from '../../server/api/log.js';
 import type { ReplicationCounters } from '../counters.js';
 import type { Replica } from './replica.js';
 import { SocketTransfer } from './socket-transfer.js';

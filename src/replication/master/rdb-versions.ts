@@ -9,13 +9,9 @@
  *
  * `rdb-version` overrides the last two rules. Any data that a replica does not get is logged.
  */
-import { RDB_VERSION_MIN, RdbVersion } from '../../persistence/rdb/format.js';
-import {
-  forcedVersion,
-  streamLossText,
-  streamsVersion,
-} from '../../persistence/rdb/needed-version.js';
-import type { RdbSettingsParts, SyncEncoding } from '../../server/persistence/rdb/settings.js';
+import { RDB_VERSION_MIN, RdbVersion } from '../../formats/rdb/format.js';
+import { forcedVersion, streamLossText, streamsVersion } from '../../formats/rdb/needed-version.js';
+import type { RdbSettingsParts, SyncEncoding } from '../../persistence/rdb/settings.js';
 import type { Replica } from './replica.js';
 
 const ATTEMPTS = 2;
@@ -107,7 +103,7 @@ export class RdbVersions {
     );
   }
 
-  /** The form of backlens in streams (persistence/rdb/backlen.ts). Redis's handshake does not tell it. */
+  /** The form of backlens in streams (formats/rdb/backlen.ts). Redis's handshake does not tell it. */
   private readsNarrow({ capabilities, version }: Replica): boolean {
     const { config, keyspace } = this.rdb;
     if (keyspace.databases.some((db) => db.content.hasHadStreams)) {

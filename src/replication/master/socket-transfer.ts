@@ -12,9 +12,9 @@
  * Each transfer has its own callbacks, because the next one may start while the last bytes of this
  * one still wait for a slow replica.
  */
-import { CRC64_BYTES, type Crc64 } from '../../persistence/crc64.js';
-import type { ChunkWriter } from '../../persistence/rdb/chunk-writer.js';
-import type { SnapshotSink } from '../../persistence/snapshot/sink.js';
+import { CRC64_BYTES, type Crc64 } from '../../formats/crc64.js';
+import type { ChunkWriter } from '../../formats/rdb/chunk-writer.js';
+import type { SnapshotSink } from '../../formats/snapshot/sink.js';
 import { Backlog, type BacklogReader } from '../stream/backlog.js';
 import type { Replica } from './replica.js';
 

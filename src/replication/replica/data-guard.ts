@@ -10,13 +10,13 @@
  */
 import type { Database } from '../../keyspace/database.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
+import type { BeforeSyncSave } from '../../persistence/rdb/before-sync.js';
 import type { Call } from '../../server/api/call.js';
 import type { ClientApi } from '../../server/api/client.js';
 import type { Clock } from '../../server/api/clock.js';
 import type { Config } from '../../server/api/config.js';
 import type { Log } from '../../server/api/log.js';
 import { HELLO_CHANNEL, OWN_SENTINEL_PREFIX } from '../../server/api/replication/replication.js';
-import type { BeforeSyncSave } from '../../server/persistence/rdb/before-sync.js';
 import {
   followsAnyway,
   formatCheck,

@@ -4,6 +4,7 @@
  */
 
 import type { Keyspace } from '../../keyspace/keyspace.js';
+import type { Persistence } from '../../persistence/persistence.js';
 import type { Call } from '../../server/api/call.js';
 import type { Log } from '../../server/api/log.js';
 import type { Blocking } from '../../server/blocking/blocking.js';
@@ -18,7 +19,6 @@ import type { Config } from '../../server/config/config.js';
 import type { Execution } from '../../server/execution/execution.js';
 import type { Gate, MemoryGate } from '../../server/execution/gate.js';
 import { userData } from '../../server/log/user-data.js';
-import type { Persistence } from '../../server/persistence/persistence.js';
 import type { Propagation } from '../../server/propagation/propagation.js';
 import type { Stats } from '../../server/stats.js';
 import type { ReplicationStream } from '../stream/stream.js';

@@ -1,5 +1,6 @@
 /** Builds the MasterLink from the server's components. */
 import type { Keyspace } from '../../keyspace/keyspace.js';
+import type { Persistence } from '../../persistence/persistence.js';
 import type { Call } from '../../server/api/call.js';
 import type { Log } from '../../server/api/log.js';
 import type { FailoverState } from '../../server/api/replication/failover.js';
@@ -8,7 +9,6 @@ import type { ServerClock } from '../../server/clock/clock.js';
 import type { Config } from '../../server/config/config.js';
 import { bytesFromText } from '../../server/config/config-text.js';
 import type { Dial } from '../../server/network/dial.js';
-import type { Persistence } from '../../server/persistence/persistence.js';
 import type { StreamApplier } from './apply.js';
 import type { DataGuard } from './data-guard.js';
 import type { GroupStep, ReplicaFacts } from './handshake.js';

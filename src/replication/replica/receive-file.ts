@@ -7,11 +7,11 @@
  * The RDB header is checked first, so the transfer of an unsupported version is aborted early.
  */
 import { dirname, join } from 'node:path';
-import type { Disk } from '../../persistence/disk.js';
-import { parseRdbHeader, RDB_HEADER_BYTES, versionRefusal } from '../../persistence/rdb/format.js';
-import { replaceRdbFile } from '../../persistence/rdb/replace-file.js';
+import type { Disk } from '../../formats/disk.js';
+import { parseRdbHeader, RDB_HEADER_BYTES, versionRefusal } from '../../formats/rdb/format.js';
+import { replaceRdbFile } from '../../formats/rdb/replace-file.js';
+import type { OwnRdbFile } from '../../persistence/rdb/own-file.js';
 import type { Config } from '../../server/api/config.js';
-import type { OwnRdbFile } from '../../server/persistence/rdb/own-file.js';
 import { systemErrorText } from '../../text/system-error.js';
 
 /** Bytes between incremental fsyncs, which keep the final one short. */

@@ -16,19 +16,19 @@
  * starts anew, with a copy of the master's RDB file as its base if there is one.
  */
 
+import type { ModuleData } from '../../formats/rdb/module-data.js';
+import { RdbReader } from '../../formats/rdb/reader.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
-import type { ModuleData } from '../../persistence/rdb/module-data.js';
-import { RdbReader } from '../../persistence/rdb/reader.js';
+import type { LoadOutcome, LoadSource } from '../../persistence/loading/loading.js';
+import { openRdbFile } from '../../persistence/loading/rdb-source.js';
+import type { Persistence } from '../../persistence/persistence.js';
 import { stackOf } from '../../platform/stack-trace.js';
 import type { Call } from '../../server/api/call.js';
 import type { Clock } from '../../server/api/clock.js';
 import type { Config } from '../../server/api/config.js';
 import type { Log } from '../../server/api/log.js';
 import type { Clients } from '../../server/clients/clients.js';
-import type { LoadOutcome, LoadSource } from '../../server/persistence/loading/loading.js';
-import { openRdbFile } from '../../server/persistence/loading/rdb-source.js';
-import type { Persistence } from '../../server/persistence/persistence.js';
 import { isPersistent, staysWithoutFile } from '../sync-file.js';
 import type { DatabaseSize, DataGuard } from './data-guard.js';
 import { type ReceivedFile, SnapshotRefusal } from './receive-file.js';

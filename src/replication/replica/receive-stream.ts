@@ -2,8 +2,8 @@
  * Diskless load: a `LoadSource` that parses the master's snapshot as it arrives from the socket.
  * The loader waits whenever the received bytes are used up.
  */
-import type { LoadOutcome, LoadSource } from '../../server/persistence/loading/loading.js';
-import { RdbIntake, type RdbLoadParts } from '../../server/persistence/loading/rdb-source.js';
+import type { LoadOutcome, LoadSource } from '../../persistence/loading/loading.js';
+import { RdbIntake, type RdbLoadParts } from '../../persistence/loading/rdb-source.js';
 
 export interface StreamedSnapshotOptions {
   /** Snapshot size, or 0 if unknown. */

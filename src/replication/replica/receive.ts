@@ -9,7 +9,7 @@
  * The caller owns the connection: it passes bytes in and gets the outcome. Errors are logged here.
  */
 
-import type { Disk } from '../../persistence/disk.js';
+import type { Disk } from '../../formats/disk.js';
 import { stackOf } from '../../platform/stack-trace.js';
 import type { Config } from '../../server/api/config.js';
 import type { Log } from '../../server/api/log.js';

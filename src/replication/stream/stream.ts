@@ -12,7 +12,7 @@
  * Invariant: while it is open, `history.offset` is the offset of the last byte in the backlog.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
-import { NO_DATABASE } from '../../persistence/aof/command-buffer.js';
+import { NO_DATABASE } from '../../formats/aof/command-buffer.js';
 import { invariant } from '../../platform/invariant.js';
 import type { Args } from '../../resp/args.js';
 import { encodedBytesMax, writeArgs } from '../../resp/encode-args.js';

@@ -1,6 +1,7 @@
 /** The server that `emulate` names, as the gate, scripts and commands see it (app/emulation). */
+
+import type { ScriptFailure } from '../../lua/host/engine.js';
 import type { Args } from '../../resp/args.js';
-import type { ScriptFailure } from '../../scripting/engine.js';
 import type { Versions } from '../config/server-versions.js';
 import type { EmulatedServer } from '../config/types/emulated-server.js';
 import { type ClientApi, ClientGate } from './client.js';

@@ -3,8 +3,9 @@
  * indexes of search. Each server creates one instance of the module's part class. Commands get it
  * back, typed, with `server.modules.part(ThatClass)`, so the core never names a module.
  */
+
+import type { ModuleData } from '../../formats/rdb/module-data.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
-import type { ModuleData } from '../../persistence/rdb/module-data.js';
 import type { Args } from '../../resp/args.js';
 import type { Clock } from './clock.js';
 import type { DefinitionStore } from './cluster/definitions.js';

@@ -1,6 +1,6 @@
 /**
  * What the stream commands tell a server with test controls, whose time can stand still or go back
- * (library/testing/stream-readers.ts).
+ * (library/helpers/stream-readers.ts).
  */
 import type { StreamId } from '../../keyspace/stream/stream-id.js';
 import type { Args } from '../../resp/args.js';

@@ -20,8 +20,8 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { closeFile, renameFile, syncFolder } from '../../persistence/file-system.js';
-import { openNewFile } from '../../persistence/new-file.js';
+import { closeFile, renameFile, syncFolder } from '../../formats/file-system.js';
+import { openNewFile } from '../../formats/new-file.js';
 import { fileError, systemErrorText } from '../../text/system-error.js';
 import { Refusal } from './directive.js';
 import { type ConfigFiles, FileFailure } from './host.js';

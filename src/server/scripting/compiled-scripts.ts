@@ -9,9 +9,10 @@
  *
  * One script of more than half the cap may exceed it: otherwise it would never be kept.
  */
+
+import type { Script } from '../../lua/host/engine.js';
 import { beginIncrementalCollection } from '../../platform/heap-gauge.js';
 import { v8Heap } from '../../platform/v8-heap.js';
-import type { Script } from '../../scripting/engine.js';
 
 /** Enough for all scripts of a large library such as BullMQ. */
 const MIN_BYTES = 8 * 1024 * 1024;

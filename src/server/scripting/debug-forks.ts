@@ -17,19 +17,18 @@
  * while another snapshot is in progress.
  */
 import type { Duplex } from 'node:stream';
+import { UsageField } from '../../formats/rdb/entry-encoder.js';
+import { KeyspaceSink } from '../../formats/snapshot/keyspace-sink.js';
+import { RdbFormat } from '../../formats/snapshot/rdb-format.js';
 import { counterDecayMinutes, isLfuPolicy } from '../../keyspace/access-clock.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { ModuleLoaders } from '../../keyspace/module/module-value.js';
-import { UsageField } from '../../persistence/rdb/entry-encoder.js';
-import { KeyspaceSink } from '../../persistence/snapshot/keyspace-sink.js';
-import { RdbFormat } from '../../persistence/snapshot/rdb-format.js';
 import type { Args } from '../../resp/args.js';
 import type { BlockReason } from '../api/client.js';
 import type { Clock } from '../api/clock.js';
 import type { Config } from '../api/config.js';
 import type { Log } from '../api/log.js';
 import type { Client } from '../clients/client.js';
-import type { Snapshots } from '../persistence/snapshots.js';
 import { streamPair } from '../stream-pair.js';
 
 /** The second server, which runs one debugging session. */
@@ -38,6 +37,17 @@ export interface ForkedServer {
   /** Accepts a connection with the same user, database and protocol version as `client`. */
   join(stream: Duplex, client: Client): void;
   stop(): void;
+}
+
+/** What a session needs of the server's snapshots (persistence/snapshots.ts). */
+interface Snapshots {
+  readonly active: string | undefined;
+  copy(request: {
+    kind: 'fork';
+    format: RdbFormat;
+    sink: KeyspaceSink;
+    onEnd(isWhole: boolean): void;
+  }): { kill(): void };
 }
 
 export interface DebugForksParts {

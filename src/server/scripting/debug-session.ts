@@ -10,9 +10,9 @@
  * The behaviour follows https://redis.io/docs/latest/develop/programmability/lua-debugging/ and
  * Redis 7.2's eval.c.
  */
-import type { Probe, StoppedScript } from '../../scripting/debugging.js';
-import type { ScriptHost } from '../../scripting/engine.js';
-import type { RequestBuffer } from '../../scripting/request-buffer.js';
+import type { Probe, StoppedScript } from '../../lua/host/debugging.js';
+import type { ScriptHost } from '../../lua/host/engine.js';
+import type { RequestBuffer } from '../../lua/host/request-buffer.js';
 import { HELP } from './debug-help.js';
 import { DebugInput, toInteger } from './debug-input.js';
 import { DebugLog } from './debug-log.js';

@@ -1,5 +1,5 @@
 /** The registry of a server's scripting engines. */
-import type { ScriptEngine } from '../../scripting/engine.js';
+import type { ScriptEngine } from '../../lua/host/engine.js';
 
 export class Engines {
   private readonly byLowerName: ReadonlyMap<string, ScriptEngine>;

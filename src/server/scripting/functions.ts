@@ -1,6 +1,6 @@
 /** The function libraries of a server, behind the FUNCTION commands (Redis's functions.c). */
-import { readFunctions, writeFunctions } from '../../persistence/rdb/functions-payload.js';
-import { isPayload } from '../../persistence/rdb/payload.js';
+import { readFunctions, writeFunctions } from '../../formats/rdb/functions-payload.js';
+import { isPayload } from '../../formats/rdb/payload.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { FunctionsApi, SpareFunctions } from '../api/scripting.js';
 import { Libraries, type Library, type LibraryEntry, type LibraryLoading } from './libraries.js';

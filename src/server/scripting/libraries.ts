@@ -6,9 +6,10 @@
  * Changes are atomic: new libraries are first loaded on the side (for `join`, into a separate
  * `Libraries`) and checked for name conflicts.
  */
+
+import type { Execution, LibraryFunction, LibraryHost, Script } from '../../lua/host/engine.js';
+import { ScriptSyntaxError } from '../../lua/host/engine.js';
 import { ReplyError } from '../../resp/reply-error.js';
-import type { Execution, LibraryFunction, LibraryHost, Script } from '../../scripting/engine.js';
-import { ScriptSyntaxError } from '../../scripting/engine.js';
 import type { FunctionInfo, LibraryInfo } from '../api/scripting.js';
 import type { Engines } from './engines.js';
 import { scriptFlagBits, scriptFlagNames } from './script-flags.js';

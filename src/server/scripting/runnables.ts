@@ -5,15 +5,16 @@
  *
  * A cached script whose code was dropped is compiled again when it next runs.
  */
-import type { Args } from '../../resp/args.js';
-import { ReplyError } from '../../resp/reply-error.js';
-import type { Probe } from '../../scripting/debugging.js';
+
+import type { Probe } from '../../lua/host/debugging.js';
 import {
   type CodeKeeper,
   type Script,
   type ScriptEngine,
   ScriptSyntaxError,
-} from '../../scripting/engine.js';
+} from '../../lua/host/engine.js';
+import type { Args } from '../../resp/args.js';
+import { ReplyError } from '../../resp/reply-error.js';
 import type { Command } from '../api/command-table.js';
 import { Trait } from '../api/traits.js';
 import { Engines } from './engines.js';

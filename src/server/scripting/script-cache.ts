@@ -10,7 +10,7 @@
 
 import { createHash } from 'node:crypto';
 import { SteadyMap } from '../../datastructs/steady-map.js';
-import type { Script } from '../../scripting/engine.js';
+import type { Script } from '../../lua/host/engine.js';
 import { type CodeOwner, CompiledScripts } from './compiled-scripts.js';
 
 export const EVAL_SCRIPTS_MAX = 500;

@@ -17,11 +17,11 @@
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { borrowBuffer, returnBuffer } from '../../datastructs/memory/buffer-pool.js';
+import { LogLevel, type ScriptHost } from '../../lua/host/engine.js';
+import { RequestBuffer } from '../../lua/host/request-buffer.js';
 import { CappedCache } from '../../platform/capped-cache.js';
 import { errorCode } from '../../resp/reply-error.js';
 import { ReplyWriter } from '../../resp/reply-writer.js';
-import { LogLevel, type ScriptHost } from '../../scripting/engine.js';
-import { RequestBuffer } from '../../scripting/request-buffer.js';
 import { ownString } from '../../text/own-string.js';
 import type { Acl } from '../acl/acl.js';
 import type { Call } from '../api/call.js';

@@ -1,5 +1,5 @@
 /** The flags that a script declares, as bits, and their effect on the command that runs it. */
-import { SCRIPT_FLAGS } from '../../scripting/engine.js';
+import { SCRIPT_FLAGS } from '../../lua/host/engine.js';
 import { CommandBit } from '../api/command-table.js';
 
 /** The first five bits are in the order of SCRIPT_FLAGS. */

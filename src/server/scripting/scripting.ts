@@ -19,10 +19,10 @@
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import type { Execution, ScriptEngine } from '../../lua/host/engine.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
-import type { Execution, ScriptEngine } from '../../scripting/engine.js';
 import type { Acl } from '../acl/acl.js';
 import type { Call } from '../api/call.js';
 import { type BlockReason, ClientFlag } from '../api/client.js';

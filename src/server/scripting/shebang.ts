@@ -7,8 +7,9 @@
  * A script without a shebang runs as before Redis 7: each command that it calls is checked
  * separately.
  */
+
+import { isScriptFlag } from '../../lua/host/engine.js';
 import { ReplyError } from '../../resp/reply-error.js';
-import { isScriptFlag } from '../../scripting/engine.js';
 import { lookalikeAdvice } from '../../text/lookalikes.js';
 import { splitArgs } from '../../text/quote.js';
 import { ScriptFlag, scriptFlagBits } from './script-flags.js';

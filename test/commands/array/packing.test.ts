@@ -1,8 +1,8 @@
 /** Small arrays own no objects between commands, and behave like those that do. */
 import { expect, test } from 'vitest';
 import { atOnce } from '../../../src/datastructs/work.js';
-import { RdbVersion } from '../../../src/persistence/rdb/format.js';
-import { forcedVersion } from '../../../src/persistence/rdb/needed-version.js';
+import { RdbVersion } from '../../../src/formats/rdb/format.js';
+import { forcedVersion } from '../../../src/formats/rdb/needed-version.js';
 import { Opened } from '../../support/opened.js';
 import { numbers, packedTwins } from '../../support/packed-twins.js';
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
+import { Crc64 } from '../../../src/formats/crc64.js';
 import { moduleLoaders } from '../../../src/modules/loaders.js';
-import { Crc64 } from '../../../src/persistence/crc64.js';
+import { DumpPayloads } from '../../../src/persistence/dump-payloads.js';
 import type { ServerApi } from '../../../src/server/api/server.js';
-import { DumpPayloads } from '../../../src/server/persistence/dump-payloads.js';
 import { HandlerRig, RIG_START_MS } from '../../support/handler-rig.js';
 
 function makeRig(options: Record<string, string | number> = {}): HandlerRig {

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
 import { atOnce } from '../../../src/datastructs/work.js';
 import { expireFieldsIn } from '../../../src/keyspace/hash/expire-fields.js';
-import { emptyKeyspace } from '../../persistence/rdb-support.js';
+import { emptyKeyspace } from '../../formats/rdb-support.js';
 import { HandlerRig } from '../../support/handler-rig.js';
 import { keyspaceFacts } from '../../support/keyspace-facts.js';
 import { readRdb, writeRdb } from '../../support/rdb-file.js';

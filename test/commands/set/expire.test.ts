@@ -2,7 +2,7 @@
 import { createClient } from 'redis';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
-import { forcedVersion } from '../../../src/persistence/rdb/needed-version.js';
+import { forcedVersion } from '../../../src/formats/rdb/needed-version.js';
 import { HandlerRig, RIG_START_MS } from '../../support/handler-rig.js';
 import { infoNumber } from '../../support/info.js';
 import { Opened } from '../../support/opened.js';

@@ -16,15 +16,15 @@ import {
 import { startDenseKernels } from '../../../src/datastructs/simd/hyperloglog.js';
 import { LazyKernels } from '../../../src/datastructs/simd/lazy-kernels.js';
 import { startLcsKernels } from '../../../src/datastructs/simd/lcs.js';
-import { CompressedChunk, decode } from '../../../src/modules/timeseries/compressed-chunk.js';
-import { Crc64 } from '../../../src/persistence/crc64.js';
-import { rdbKernels } from '../../../src/persistence/kernels.js';
+import { Crc64 } from '../../../src/formats/crc64.js';
+import { rdbKernels } from '../../../src/formats/kernels.js';
 import {
   lzfCompress,
   lzfDecompress,
   scalarCompress,
   scalarDecompress,
-} from '../../../src/persistence/lzf.js';
+} from '../../../src/formats/lzf.js';
+import { CompressedChunk, decode } from '../../../src/modules/timeseries/compressed-chunk.js';
 import { lcsLength, longestCommonSubsequence } from '../../../src/text/lcs.js';
 import { seeded } from '../../support/seeded.js';
 

@@ -7,16 +7,16 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { RESTART } from '../../../src/scripting/lua/call.js';
-import { openBase } from '../../../src/scripting/lua/lib/base.js';
-import { openCoroutine } from '../../../src/scripting/lua/lib/coroutine.js';
-import { mathLibrary } from '../../../src/scripting/lua/lib/math.js';
-import { LuaRandom } from '../../../src/scripting/lua/lib/math-random.js';
-import { stringLibrary } from '../../../src/scripting/lua/lib/string.js';
-import { tableLibrary } from '../../../src/scripting/lua/lib/table.js';
-import { Lua } from '../../../src/scripting/lua/lua.js';
-import { isRestartable } from '../../../src/scripting/lua/tiers.js';
-import type { LuaFunction, LuaTable } from '../../../src/scripting/lua/value.js';
+import { RESTART } from '../../../src/lua/call.js';
+import { openBase } from '../../../src/lua/lib/base.js';
+import { openCoroutine } from '../../../src/lua/lib/coroutine.js';
+import { mathLibrary } from '../../../src/lua/lib/math.js';
+import { LuaRandom } from '../../../src/lua/lib/math-random.js';
+import { stringLibrary } from '../../../src/lua/lib/string.js';
+import { tableLibrary } from '../../../src/lua/lib/table.js';
+import { Lua } from '../../../src/lua/lua.js';
+import { isRestartable } from '../../../src/lua/tiers.js';
+import type { LuaFunction, LuaTable } from '../../../src/lua/value.js';
 import { spawnSync } from '../../support/run-sync.js';
 
 const HARNESS = `

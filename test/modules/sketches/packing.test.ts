@@ -1,6 +1,6 @@
 /** Small sketches own no objects between commands, and behave like those that do. */
 import { expect, test } from 'vitest';
-import { PayloadWriter } from '../../../src/persistence/rdb/payload.js';
+import { PayloadWriter } from '../../../src/formats/rdb/payload.js';
 import { Opened } from '../../support/opened.js';
 import { numbers, packedTwins } from '../../support/packed-twins.js';
 import { seeded } from '../../support/seeded.js';

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
 import { datasetDigest } from '../../../src/commands/server/debug/digest-commands.js';
-import { Crc64 } from '../../../src/persistence/crc64.js';
+import { Crc64 } from '../../../src/formats/crc64.js';
 import { HandlerRig } from '../../support/handler-rig.js';
 import { Opened } from '../../support/opened.js';
 import { readRdb } from '../../support/rdb-file.js';

@@ -1,7 +1,7 @@
 /** A replica's link to its master: its states, and the handling of each failure. */
 
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { nodeDisk } from '../../../src/persistence/disk.js';
+import { nodeDisk } from '../../../src/formats/disk.js';
 import type { PsyncPosition } from '../../../src/replication/replica/handshake.js';
 import { type CommandStream, MasterLink } from '../../../src/replication/replica/link.js';
 import { SnapshotRefusal } from '../../../src/replication/replica/receive-file.js';

@@ -1,7 +1,7 @@
 /** The file of a full sync replaces the RDB file only if all of it has reached the disk. */
 import { expect, test, vi } from 'vitest';
 import { ReceivedFile } from '../../../src/replication/replica/receive-file.js';
-import { FakeDisk, failure } from '../../persistence/aof/fake-disk.js';
+import { FakeDisk, failure } from '../../formats/aof/fake-disk.js';
 
 test.each(['before', 'after'])('an incremental fsync that fails %s the last one counts', (when) => {
   const disk = new FakeDisk();

@@ -1,6 +1,6 @@
 /** The offset that a replica reports as fsynced (FACK), on a disk whose fsyncs the test completes. */
 import { expect, test } from 'vitest';
-import { FakeDisk } from '../../persistence/aof/fake-disk.js';
+import { FakeDisk } from '../../formats/aof/fake-disk.js';
 import { FakeMaster, START } from '../../support/fake-master.js';
 import { Opened } from '../../support/opened.js';
 import { seeded } from '../../support/seeded.js';

@@ -2,7 +2,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { nodeDisk } from '../../../src/persistence/disk.js';
+import { nodeDisk } from '../../../src/formats/disk.js';
 import { ConfigStore } from '../../../src/sentinel/config-store.js';
 import { Config } from '../../../src/server/config/config.js';
 import { loadConfig } from '../../../src/server/config/file.js';

@@ -1,6 +1,6 @@
 /** The cap on compiled code, and what scripts count against `maxmemory`. */
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { LateEngine } from '../../../src/scripting/late-engine.js';
+import { LateEngine } from '../../../src/lua/host/late-engine.js';
 import { infoNumber } from '../../support/info.js';
 import { Opened } from '../../support/opened.js';
 

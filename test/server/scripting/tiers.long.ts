@@ -1,8 +1,8 @@
 /** A script gives the same results in every tier and after a restart, and runs in the tier that suits it. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { DirectAttempt } from '../../../src/scripting/lua/attempt.js';
-import { ReplyReader } from '../../../src/scripting/lua/from-reply.js';
-import { Lua } from '../../../src/scripting/lua/lua.js';
+import { DirectAttempt } from '../../../src/lua/attempt.js';
+import { ReplyReader } from '../../../src/lua/from-reply.js';
+import { Lua } from '../../../src/lua/lua.js';
 import { CompiledScripts } from '../../../src/server/scripting/compiled-scripts.js';
 import { ProgramMaker } from '../../differential/lua/programs.js';
 import { Random } from '../../differential/random.js';

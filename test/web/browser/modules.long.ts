@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { withChecksum } from '../../../src/persistence/rdb/payload.js';
+import { withChecksum } from '../../../src/formats/rdb/payload.js';
 import { describeUi, MARKUP } from './harness.js';
 
 describeUi('the views of module types', (ui) => {

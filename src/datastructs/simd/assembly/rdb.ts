@@ -1,5 +1,5 @@
 /**
- * CRC-64 and LZF, in AssemblyScript. ../../../persistence/crc64.ts and lzf.ts describe them, and have the scalar
+ * CRC-64 and LZF, in AssemblyScript. ../../../formats/crc64.ts and lzf.ts describe them, and have the scalar
  * twins. The LZF kernels copy 16 or 32 bytes at a time, so they may read and write 32 bytes past a range.
  */
 

@@ -2,7 +2,7 @@
  * Connects search to a server. The search engine is loaded and created only when a command or an
  * RDB file needs it, so a server without indexes pays nothing.
  */
-import type { ModuleData } from '../../../persistence/rdb/module-data.js';
+import type { ModuleData } from '../../../formats/rdb/module-data.js';
 import { onDemand } from '../../../platform/on-demand.js';
 import { Args } from '../../../resp/args.js';
 import type { Call } from '../../../server/api/call.js';

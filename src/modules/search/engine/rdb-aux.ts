@@ -14,15 +14,10 @@
  * as JSON arrays: the name of the index, then a batch of keys.
  */
 
-import { ChunkWriter } from '../../../persistence/rdb/chunk-writer.js';
-import {
-  ModuleOpcode,
-  moduleId,
-  moduleVersion,
-  RdbOpcode,
-} from '../../../persistence/rdb/format.js';
-import { type ModuleData, ModuleDataWhen } from '../../../persistence/rdb/module-data.js';
-import { PartReader, PartWriter } from '../../../persistence/rdb/module-parts.js';
+import { ChunkWriter } from '../../../formats/rdb/chunk-writer.js';
+import { ModuleOpcode, moduleId, moduleVersion, RdbOpcode } from '../../../formats/rdb/format.js';
+import { type ModuleData, ModuleDataWhen } from '../../../formats/rdb/module-data.js';
+import { PartReader, PartWriter } from '../../../formats/rdb/module-parts.js';
 import { jsonPathOf } from '../indexing/source.js';
 import { blobBytes } from '../indexing/vector-field.js';
 import {

@@ -1,6 +1,6 @@
 /** The replication interface for commands. */
 
-import type { GroupRecord } from '../../../persistence/group-record.js';
+import type { GroupRecord } from '../../../formats/group-record.js';
 import type { Args } from '../../../resp/args.js';
 import type { MasterAddress } from '../../config/types/list.js';
 import type { ClientApi } from '../client.js';

@@ -1,7 +1,7 @@
 /** Detects certificate files that were replaced on disk, as tools such as certbot do on renewal. */
 import { type BigIntStats, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { statInBackground } from '../../../persistence/background-stat.js';
+import { statInBackground } from '../../../formats/background-stat.js';
 import { trySystem } from '../../../platform/try-system.js';
 import type { DirectiveName, DirectiveValues } from '../../config/directives/index.js';
 import { hashedFiles } from './pem-files.js';

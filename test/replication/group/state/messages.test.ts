@@ -1,7 +1,7 @@
 /** The formats of a group's messages, and of the record in a member's files. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { formatGroupRecord, parseGroupRecord } from '../../../../src/persistence/group-record.js';
+import { formatGroupRecord, parseGroupRecord } from '../../../../src/formats/group-record.js';
 import {
   formatAnswer,
   formatFetch,

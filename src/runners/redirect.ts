@@ -1,4 +1,0 @@
-/** `respd/redirect`: the connection guard alone, for a process that loads no other setup of respd. */
-import { guardConnections } from '../library/remote/connection-guard.js';
-
-guardConnections();
