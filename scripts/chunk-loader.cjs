@@ -50,16 +50,16 @@ function loadChunk(name, read) {
 /**
  * A copy of a module of Node.js, as it was when respd first needed it. A test that later stubs
  * `fs.writeSync`, say, then does not break its server. `getBuiltinModule` also evades `jest.mock`.
- * @param {string} name
+ * @type {typeof process.getBuiltinModule}
  */
-loadChunk.builtin = (name) => {
+loadChunk.builtin = (/** @type {string} */ name) => {
   if (!modules.has(name)) {
     const original = process.getBuiltinModule(name);
     // Descriptors, because some getters load further modules or print a warning.
     const exports = Object.defineProperties({}, Object.getOwnPropertyDescriptors(original));
     modules.set(name, { exports });
   }
-  return modules.get(name)?.exports;
+  return /** @type {never} */ (modules.get(name)?.exports);
 };
 
 loadChunk.codeCache = archive && openCache();
@@ -67,11 +67,11 @@ loadChunk.codeCache = archive && openCache();
 function openCache() {
   try {
     const node = {
-      crypto: loadChunk.builtin('node:crypto', () => require('node:crypto')),
-      fs: loadChunk.builtin('node:fs', () => require('node:fs')),
-      module: loadChunk.builtin('node:module', () => require('node:module')),
-      path: loadChunk.builtin('node:path', () => require('node:path')),
-      vm: loadChunk.builtin('node:vm', () => require('node:vm')),
+      crypto: loadChunk.builtin('node:crypto'),
+      fs: loadChunk.builtin('node:fs'),
+      module: loadChunk.builtin('node:module'),
+      path: loadChunk.builtin('node:path'),
+      vm: loadChunk.builtin('node:vm'),
     };
     /** @type {typeof import('./code-cache.cjs')} */
     // @ts-expect-error The build gives the file this name.
@@ -114,9 +114,9 @@ function readArchive() {
 
 /** @param {string} name */
 function fromArchive(name) {
-  const zlib = loadChunk.builtin('node:zlib', () => require('node:zlib'));
-  const path = loadChunk.builtin('node:path', () => require('node:path'));
-  const loader = loadChunk.builtin('node:module', () => require('node:module'));
+  const zlib = loadChunk.builtin('node:zlib');
+  const path = loadChunk.builtin('node:path');
+  const loader = loadChunk.builtin('node:module');
   const bytes = unpacked?.deref() ?? zlib.brotliDecompressSync(/** @type {Buffer} */ (archive));
   unpacked = new WeakRef(bytes);
   const first = bytes.indexOf('\n') + 1;
@@ -140,7 +140,7 @@ function fromArchive(name) {
  * @param {string} code @param {string} filename
  */
 function evaluate(code, filename) {
-  const vm = loadChunk.builtin('node:vm', () => require('node:vm'));
+  const vm = loadChunk.builtin('node:vm');
   if (vm.runInThisContext('Object') === Object) return vm.runInThisContext(code, { filename });
   // biome-ignore lint/security/noGlobalEval: the code is respd's own
   return globalThis.eval(`${code}\n//# sourceURL=${filename}`);
