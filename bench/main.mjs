@@ -142,12 +142,6 @@ const MODES = {
 const RUN_ONCE = ['builds', 'full-cache', 'soak', 'traces'];
 const DEPTHS = '1,16,64';
 
-/**
- * Alternative names of benchmarks.
- * @type {Record<string, string>}
- */
-const ALIASES = { much: 'large-values', calm: 'lazy-free' };
-
 const LEGEND =
   'A `!` marks a figure that misses its goal. Goals are upper bounds; see bench/lib/goals.mjs.';
 
@@ -296,7 +290,7 @@ async function main() {
     throw new Error('--docs selects the benchmarks and pipeline depths itself.');
   const what =
     positionals.length > 0
-      ? positionals.map((name) => ALIASES[name] ?? name)
+      ? positionals
       : [...USUAL_TESTS, 'jobs'];
   const results = await (writesOwnTables ? measureForManual(options) : measure(what, options));
   if (values.json !== undefined)

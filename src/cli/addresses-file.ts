@@ -1,4 +1,5 @@
 /** `--addresses-file`: one line of JSON that tells other programs where a ready server listens. */
+
 import { randomUUID } from 'node:crypto';
 import { lstatSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -6,6 +7,7 @@ import type { Server } from '../app/server.js';
 import { renameFile } from '../formats/file-system.js';
 import { type Addresses, addressesOf } from '../library/addresses.js';
 import { addressOf } from '../library/environment.js';
+import { trySystem } from '../platform/try-system.js';
 import type { HttpPort } from '../web/http-port.js';
 
 /** The URL may contain the password. */
@@ -45,12 +47,8 @@ export function writeAddresses(path: string, addresses: AllAddresses): void {
     rmSync(temporary, { force: true });
   }
   process.once('exit', () => {
-    try {
-      // A newer server may have replaced it.
-      if (readFileSync(file, 'utf8') === line) rmSync(file);
-    } catch {
-      // It has already been removed.
-    }
+    // A newer server may have replaced it.
+    trySystem(() => readFileSync(file, 'utf8') === line && rmSync(file));
   });
 }
 

@@ -1,6 +1,8 @@
 /** `pidfile`: a file that holds the process id while the server runs. */
+
 import { unlinkSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { trySystem } from '../platform/try-system.js';
 import type { Log } from '../server/api/log.js';
 import { systemErrorText } from '../text/system-error.js';
 
@@ -28,10 +30,6 @@ export class PidFile {
   remove(): void {
     if (!this.written) return;
     this.log.notice('Removing the pid file.');
-    try {
-      unlinkSync(this.path!);
-    } catch {
-      // It has already been removed.
-    }
+    trySystem(() => unlinkSync(this.path!));
   }
 }

@@ -5,6 +5,7 @@
  * All operations are synchronous, except those named "…Later". They throw Node's errors, which have
  * a `code` such as 'ENOSPC'; `systemErrorText` gives the text for users.
  */
+
 import {
   type BigIntStats,
   constants,
@@ -24,6 +25,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { dateNow } from '../platform/timers.js';
+import { trySystem } from '../platform/try-system.js';
 import { fileError } from '../text/system-error.js';
 import { statInBackground } from './background-stat.js';
 import {
@@ -190,11 +192,8 @@ export function diskWith(appending: Appending): Disk {
 }
 
 function removeIfEmpty(path: string): void {
-  try {
-    rmdirSync(path);
-  } catch {
-    // It is in use.
-  }
+  // It fails if the folder is in use.
+  trySystem(() => rmdirSync(path));
 }
 
 function stampOf(path: string): string {

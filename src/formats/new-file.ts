@@ -6,7 +6,9 @@
  * Redis gives each such file the default mode, so CONFIG REWRITE can make a private config file
  * with a password readable by everyone.
  */
+
 import { fstatSync, openSync, type Stats, statSync } from 'node:fs';
+import { trySystem } from '../platform/try-system.js';
 import { setMode, setOwner } from './file-system.js';
 
 /** The modes of new files and folders, before the umask. */
@@ -49,13 +51,8 @@ export function openNewFile(
 }
 
 function statOf(file: string | number): Stats | undefined {
-  try {
-    const stats = typeof file === 'string' ? statSync(file) : fstatSync(file);
-    return stats.isFile() ? stats : undefined;
-  } catch {
-    // If it cannot be examined, use the default mode.
-    return undefined;
-  }
+  const stats = trySystem(() => (typeof file === 'string' ? statSync(file) : fstatSync(file)));
+  return stats?.isFile() ? stats : undefined;
 }
 
 function adopt(fd: number, { uid, gid }: Stats, bits: number): void {

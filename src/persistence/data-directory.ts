@@ -167,11 +167,7 @@ function isDeletedLink(link: string | undefined): boolean {
 }
 
 function realPathOf(path: string): string | undefined {
-  try {
-    return realpathSync.native(path);
-  } catch {
-    return undefined;
-  }
+  return trySystem(() => realpathSync.native(path));
 }
 
 function isInside(path: string, folder: string): boolean {

@@ -2,12 +2,14 @@
  * Makes and deletes the side copies (text/side-copies.ts). None is worth an outage: one that cannot
  * be made is only logged, and all of them give way to the server's own files on a full disk.
  */
+
 import { join } from 'node:path';
 import { type Manifest, manifestName } from '../formats/aof/manifest.js';
 import type { ManifestStore } from '../formats/aof/manifest-store.js';
 import { SUMS_SUFFIX } from '../formats/aof/sums-file.js';
 import type { Disk } from '../formats/disk.js';
 import { keepFile } from '../formats/file-copy.js';
+import { trySystem } from '../platform/try-system.js';
 import type { Config } from '../server/api/config.js';
 import type { Log } from '../server/api/log.js';
 import { humanBytes } from '../text/memory-units.js';
@@ -44,12 +46,8 @@ export class SideCopies {
 
   private exists(kind: SideCopy): boolean {
     const { disk } = this.parts;
-    try {
-      return disk.isFile(this.pathOf(kind)) || disk.isFolder(this.pathOf(kind));
-    } catch {
-      // The server could not have written it either.
-      return false;
-    }
+    const path = this.pathOf(kind);
+    return trySystem(() => disk.isFile(path) || disk.isFolder(path)) ?? false;
   }
 
   /** Keeps the RDB file, which the start does not load. */

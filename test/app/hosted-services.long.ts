@@ -215,7 +215,14 @@ describe.each(HOSTED_SERVICES)('under $title', (service) => {
     await server.restart();
     expect(server.keys()).toEqual(['a', 'b']);
     const visitor = new Visitor(server.httpPort);
-    for (const route of ['overview', 'keys', 'key?key=YQ', 'clients', 'slowlog', 'databases'])
+    for (const route of [
+      'overview',
+      'keys',
+      'key-facts?key=YQ',
+      'clients',
+      'cluster-slowlog',
+      'databases',
+    ])
       expect((await visitor.ask(route)).status, route).toBe(200);
     expect(warnings).toEqual([]);
   });
@@ -227,7 +234,7 @@ describe.each(HOSTED_SERVICES)('under $title', (service) => {
     expect(await say(await opened.client(cluster.masterOf('a')), 'SET a 1')).toBe('+OK');
     await cluster.failover(cluster.masterOf('a'));
     const visitor = new Visitor(cluster.masterOf('b').server.httpPort);
-    expect((await visitor.ask('key?key=YQ')).json.type).toBe('string');
+    expect((await visitor.ask('key-facts?key=YQ')).json.type).toBe('string');
     const set = opened.keep(await createSentinels({ ...shared, sentinels: 1 }));
     const { port } = set.master;
     await set.failover();

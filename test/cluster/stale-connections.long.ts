@@ -80,7 +80,7 @@ eachEvent('after %s, the web UI ends a waiting request and reconnects', async (n
   const { events, other, own, silence } = await start();
   other.server.call('SET', 'a', 1);
   const visitor = new Visitor(own.server.httpPort);
-  const status = async () => (await visitor.ask('key?key=YQ')).status;
+  const status = async () => (await visitor.ask('key-facts?key=YQ')).status;
   await visitor.ask('session');
   expect(await status()).toBe(200);
   const dropped = silence();

@@ -127,7 +127,7 @@ describe('the web UI', () => {
     const headers = { cookie: await cookie() };
     const ask = async (name: string) => (await fetch(`${url}/api/${name}`, { headers })).json();
     const before = await ask('overview');
-    for (const name of ['keys', 'key?key=YQ', 'sample', 'clients']) await ask(name);
+    for (const name of ['keys', 'key-facts?key=YQ', 'sample', 'clients']) await ask(name);
     const { info, ownClients } = await ask('overview');
     expect(info.commandstats).toEqual(before.info.commandstats);
     expect(info.stats).toMatchObject({

@@ -57,7 +57,7 @@ it('refuses to read keys on such a master, so that the status does not wait for 
     status: 503,
     text: expect.stringContaining('does not serve'),
   });
-  for (const route of ['overview', 'clients', 'slowlog', 'databases', 'channels'])
+  for (const route of ['overview', 'clients', 'cluster-slowlog', 'databases', 'channels'])
     expect((await visitor.ask(route)).status, route).toBe(200);
   expect((await visitor.ask('doctor')).json.findings[0].id).toBe('group-down');
 });

@@ -111,43 +111,11 @@ describe("the web UI's API", () => {
     expect([...found.keys()].sort()).toEqual(
       ['ff00', 'hash', 'list', 'set', 'stream', 'text', 'zset'].sort(),
     );
-    const value = async (name: string) =>
-      (await visitor.ask(`key?db=3&key=${found.get(name).key}`)).json;
-    expect(await value('text')).toMatchObject({ type: 'string', rows: [['grüße']], length: 7 });
-    expect(await value('ff00')).toMatchObject({ name: { hex: 'ff00' }, rows: [[{ hex: 'fe' }]] });
-    expect(await value('list')).toMatchObject({
-      rows: [
-        ['0', 'a'],
-        ['1', 'b'],
-      ],
-      next: '',
-    });
-    expect(await value('hash')).toMatchObject({ rows: [['f', 'v']], encoding: 'listpack' });
-    expect(await value('set')).toMatchObject({ rows: [['m']] });
-    expect(await value('zset')).toMatchObject({ rows: [['m', '1.5']] });
-    expect(await value('stream')).toMatchObject({ rows: [['1-1', 'f: v']] });
-  });
-
-  it('paginates long values', async () => {
-    await serve();
-    const visitor = new Visitor(server.httpPort);
-    const members = Array.from({ length: 250 }, (_, i) => `m${i}`);
-    await redis.rpush('list', ...members);
-    await redis.zadd('zset', ...members.flatMap((member, i) => [i, member]));
-    await redis.set('string', 'é'.repeat(5000));
-    const key = (name: string) => Buffer.from(name).toString('base64url');
-    for (const name of ['list', 'zset']) {
-      const seen: string[] = [];
-      let cursor = '0';
-      while (cursor !== '') {
-        const { json } = await visitor.ask(`key?key=${key(name)}&cursor=${cursor}`);
-        seen.push(...json.rows.map((row: string[]) => (name === 'list' ? row[1] : row[0])));
-        cursor = json.next;
-      }
-      expect(seen).toEqual(members);
-    }
-    const { json } = await visitor.ask(`key?key=${key('string')}`);
-    expect(json).toMatchObject({ length: 10000, rows: [['é'.repeat(2048)]] });
+    const facts = async (name: string) =>
+      (await visitor.ask(`key-facts?db=3&key=${found.get(name).key}`)).json;
+    expect(await facts('text')).toMatchObject({ type: 'string', length: 7 });
+    expect(await facts('ff00')).toMatchObject({ name: { hex: 'ff00' }, length: 1 });
+    expect(await facts('hash')).toMatchObject({ length: 1, encoding: 'listpack' });
   });
 
   it('samples keys with their size', async () => {
@@ -166,8 +134,8 @@ describe("the web UI's API", () => {
     expect(overview.info.server.redis_version).toBe('8.8.0');
     const { json: clients } = await visitor.ask('clients');
     expect(clients.map((client: Json) => client['lib-name'])).toContain('respd-web');
-    const { json: slow } = await visitor.ask('slowlog');
-    expect(slow.map((entry: Json) => entry.command.join(' '))).toContain('set key value');
+    const { json: slow } = await visitor.ask('cluster-slowlog');
+    expect(slow.entries.map((entry: Json) => entry.command.join(' '))).toContain('set key value');
   });
 
   it('answers 304 for a static file with a matching ETag', async () => {
@@ -185,7 +153,9 @@ describe("the web UI's API", () => {
     await serve({ clock: 'manual' });
     await redis.set('key', 'value');
     server.advance(10_000);
-    await new Visitor(server.httpPort).ask(`key?key=${Buffer.from('key').toString('base64url')}`);
+    await new Visitor(server.httpPort).ask(
+      `key-facts?key=${Buffer.from('key').toString('base64url')}`,
+    );
     expect(await redis.object('IDLETIME', 'key')).toBe(10);
   });
 
@@ -195,7 +165,7 @@ describe("the web UI's API", () => {
     server.advance(10_000);
     const visitor = new Visitor(server.httpPort);
     await visitor.login('', 'secret');
-    await visitor.ask(`key?key=${Buffer.from('key').toString('base64url')}`);
+    await visitor.ask(`key-facts?key=${Buffer.from('key').toString('base64url')}`);
     expect(await redis.object('IDLETIME', 'key')).toBe(10);
   });
 
@@ -210,7 +180,7 @@ describe("the web UI's API", () => {
 
   it('answers 404 for a missing key or unknown endpoint, and 400 for an invalid database', async () => {
     await serve();
-    expect((await new Visitor(server.httpPort).ask('key?key=YQ')).status).toBe(404);
+    expect((await new Visitor(server.httpPort).ask('key-facts?key=YQ')).status).toBe(404);
     expect((await new Visitor(server.httpPort).ask('constructor')).status).toBe(404);
     expect((await new Visitor(server.httpPort).ask('keys?db=99')).status).toBe(400);
   });
@@ -235,10 +205,11 @@ describe('a visitor of the web UI', () => {
     await redis.call('ACL', 'SETUSER', 'eve', 'on', '>pw', '~mine:*', '+@read', '+@connection');
     const visitor = new Visitor(server.httpPort);
     expect((await visitor.login('eve', 'pw')).json).toMatchObject({ isLoggedIn: true });
-    const key = (name: string) => visitor.ask(`key?key=${Buffer.from(name).toString('base64url')}`);
-    expect((await key('mine:1')).json).toMatchObject({ rows: [['a']] });
+    const key = (name: string) =>
+      visitor.ask(`key-facts?key=${Buffer.from(name).toString('base64url')}`);
+    expect((await key('mine:1')).json).toMatchObject({ length: 1 });
     expect((await key('other')).status).toBe(403);
-    expect((await visitor.ask('slowlog')).status).toBe(403);
+    expect((await visitor.ask('cluster-slowlog')).status).toBe(403);
   });
 
   it('must use a local Host header or one listed in http-hosts', async () => {

@@ -1,9 +1,11 @@
 /** The interactive client: prompt, history, completion, and hints after the cursor. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface, type Interface, type Key } from 'node:readline';
 import { complete, hint } from '../../app/command-help.js';
+import { trySystem } from '../../platform/try-system.js';
 import { CommandError } from '../../server/network/link.js';
 import type { Dialect } from './dialect.js';
 import { HistorySearch, replaceLine } from './history-search.js';
@@ -113,18 +115,12 @@ function showHints(editor: Interface, { stdin, stdout }: Stdio): void {
 
 /** The newest first. */
 function readHistory(file: string): string[] {
-  try {
-    return readFileSync(file, 'utf8').split(/\r?\n/).filter(Boolean).reverse();
-  } catch {
-    return [];
-  }
+  const text = trySystem(() => readFileSync(file, 'utf8')) ?? '';
+  return text.split(/\r?\n/).filter(Boolean).reverse();
 }
 
 function writeHistory(file: string, lines: readonly string[]): void {
   const kept = lines.filter((line) => !SECRET.test(line)).reverse();
-  try {
-    writeFileSync(file, `${kept.join('\n')}\n`, { mode: 0o600 });
-  } catch {
-    // Without a writable home, as in many containers, the history is kept only in memory.
-  }
+  // Without a writable home, as in many containers, the history is kept only in memory.
+  trySystem(() => writeFileSync(file, `${kept.join('\n')}\n`, { mode: 0o600 }));
 }

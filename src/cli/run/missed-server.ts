@@ -1,6 +1,8 @@
 /** Explains why the command of `respd run` may have used another server, or none. */
+
 import { readFileSync, statSync } from 'node:fs';
 import { connect } from 'node:net';
+import { trySystem } from '../../platform/try-system.js';
 import { fileText, linesOf } from '../../server/config/config-lines.js';
 
 const DEFAULT_PORT = 6379;
@@ -27,12 +29,9 @@ export function missedText(port: number, causes: readonly string[]): string {
 }
 
 function linesIn(file: string): string[] {
-  try {
-    // Some secret managers put a pipe there, which would block.
-    return statSync(file).isFile() ? linesOf(fileText(readFileSync(file))) : [];
-  } catch {
-    return [];
-  }
+  // Some secret managers put a pipe there, which would block.
+  const bytes = trySystem(() => statSync(file).isFile() && readFileSync(file));
+  return bytes ? linesOf(fileText(bytes)) : [];
 }
 
 function isListening(port: number): Promise<boolean> {

@@ -4,7 +4,7 @@
  *
  * Detaching an ArrayBuffer (release.ts) frees it promptly, but has a permanent cost. V8 compiles
  * typed array accesses without a detach check until a thread first detaches a buffer. After that it
- * checks, and all commands take an eighth longer on Node.js 20. So nothing is detached while the
+ * checks, and commands take about 6 % longer. So nothing is detached while the
  * collector can do the job. It cannot in two cases:
  *
  * - A lot of memory is freed. The collector frees it all at once, and the next minor GC waits for

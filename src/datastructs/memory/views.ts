@@ -33,7 +33,6 @@ class ViewedBuffer extends Uint8Array {
   }
 }
 Object.setPrototypeOf(ViewedBuffer.prototype, Buffer.prototype);
-// With a static getter instead, Node.js 20 fails to optimize any function that inlines the constructor.
 Object.defineProperty(ViewedBuffer, Symbol.species, { value: Uint8Array });
 
 /** @returns a buffer on the same memory that has a view */

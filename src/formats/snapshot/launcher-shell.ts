@@ -20,8 +20,10 @@
  * is discarded after a failure. All of these processes exit when the server does, because their
  * pipes close.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Writable } from 'node:stream';
+import { trySystem } from '../../platform/try-system.js';
 import { READY, type SaveAnswer } from './frames.js';
 import {
   onLines,
@@ -125,11 +127,8 @@ export class LauncherShell {
 
   private kill(pid: number): void {
     if (this.running === undefined) return;
-    try {
-      process.kill(pid, 'SIGKILL');
-    } catch {
-      // It has already exited.
-    }
+    // It may have exited.
+    trySystem(() => process.kill(pid, 'SIGKILL'));
   }
 
   private heard(line: string): void {

@@ -10,6 +10,7 @@
  */
 
 import { join } from 'node:path';
+import { trySystem } from '../../platform/try-system.js';
 import { systemErrorText } from '../../text/system-error.js';
 import { FileDigest } from '../aof/file-digest.js';
 import { CRC64_BYTES, Crc64 } from '../crc64.js';
@@ -183,9 +184,6 @@ export class SaveWorker {
 
 /** Removes a file, ignoring errors. */
 export function removeFile(disk: Disk, path: string): void {
-  try {
-    disk.remove(path);
-  } catch {
-    // Best effort: most likely the file was never created.
-  }
+  // The file may never have been created.
+  trySystem(() => disk.remove(path));
 }

@@ -154,12 +154,9 @@ export class AppendOnly implements AppendOnlyApi {
     const last = folder.manifest.parts.at(-1);
     if (!this.isCurrent || last === undefined) return;
     const path = folder.store.path(last.name);
-    try {
-      if (inBackground) this.parts.files.touchLater?.(path);
-      else this.parts.files.touch(path);
-    } catch {
-      // Harmless: the next startup only logs a warning, and keeps a side copy.
-    }
+    const { files } = this.parts;
+    // A failure is harmless: the next start only logs a warning, and keeps a side copy.
+    trySystem(() => (inBackground ? files.touchLater?.(path) : files.touch(path)));
   }
 
   /** CONFIG RESETSTAT. */

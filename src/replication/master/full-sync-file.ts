@@ -5,8 +5,7 @@
  * replica.
  *
  * A file that lacks data, or is not in the configured format, never becomes dump.rdb (see also
- * ../sync-file.ts). It
- * keeps its temporary name, and is unlinked once the transfers have opened it.
+ * ../sync-file.ts). It keeps its temporary name, and is unlinked once the transfers have opened it.
  */
 import { join } from 'node:path';
 import type { Disk } from '../../formats/disk.js';

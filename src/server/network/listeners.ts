@@ -12,6 +12,7 @@ import { onDemand } from '../../platform/on-demand.js';
 import { expectNetworkAccess } from '../../platform/permissions.js';
 import { keepAccepting, type TcpHandle, takeHandles } from '../../platform/socket-handles.js';
 import { setImmediate } from '../../platform/timers.js';
+import { trySystem } from '../../platform/try-system.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Log } from '../api/log.js';
 import { ListenError } from '../startup-errors.js';
@@ -245,11 +246,7 @@ function closeServer(server: Server): Promise<void> {
 }
 
 function removeSocket(path: string): void {
-  try {
-    unlinkSync(path);
-  } catch {
-    // The file did not exist.
-  }
+  trySystem(() => unlinkSync(path));
 }
 
 /** The wildcard `bind` addresses, each with its loopback address. */

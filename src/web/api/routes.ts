@@ -3,12 +3,11 @@ import { channels } from './channels.js';
 import { command, commandHint } from './command.js';
 import { deleteKeys } from './delete-keys.js';
 import type { Actions, Endpoints } from './endpoint.js';
-import { key } from './key.js';
 import { keys, sample } from './keys.js';
 import { nodes } from './nodes.js';
 import { memory, tree } from './prefixes.js';
 import { search, searchIndex, searchIndexes } from './search.js';
-import { clients, clusterKeys, clusterSlowlog, databases, overview, slowlog } from './status.js';
+import { clients, clusterKeys, clusterSlowlog, databases, overview } from './status.js';
 import { TYPE_ENDPOINTS } from './types/routes.js';
 import { VALUE_ACTIONS, VALUE_ENDPOINTS } from './values/routes.js';
 
@@ -22,7 +21,6 @@ export const SENTINEL_ENDPOINTS = {
 /** The endpoints that read no keys, so that they work while a synchronous group does not serve. */
 export const STATUS_ENDPOINTS = {
   ...SENTINEL_ENDPOINTS,
-  slowlog,
   'cluster-slowlog': clusterSlowlog,
   nodes,
   'cluster-keys': clusterKeys,
@@ -41,7 +39,6 @@ export const ENDPOINTS: Endpoints = {
   sample,
   tree,
   memory,
-  key,
 };
 
 export const ACTIONS: Actions = {

@@ -72,10 +72,6 @@ export async function clusterKeys(
   return { keys: problems.length > 0 ? null : keys, problems };
 }
 
-export function slowlog({ link }: ApiRequest<'slowlog'>): Promise<ReplyOf<'slowlog'>> {
-  return slowLogOf(link);
-}
-
 /** The slow logs of all nodes. This server's refusal is thrown, which ends the polling. */
 export async function clusterSlowlog({
   connections,

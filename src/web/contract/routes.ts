@@ -54,7 +54,6 @@ import type {
   NodeStatus,
   Overview,
   SessionReply,
-  SlowLogEntry,
 } from './status.js';
 import type {
   ConsumerGroup,
@@ -64,11 +63,9 @@ import type {
   GroupRequest,
   JsonPage,
   KeyFacts,
-  KeyMetadata,
   NewElement,
   PendingPage,
   RefRequest,
-  ValuePage,
   VersionedRequest,
 } from './values.js';
 
@@ -108,7 +105,6 @@ interface Routes {
   doctor: Get<Empty, DoctorReport & { clockAheadMs: number }>;
   'cluster-keys': Get<Empty, ClusterKeys>;
   databases: Get<Empty, DatabaseListing>;
-  slowlog: Get<Empty, SlowLogEntry[]>;
   'cluster-slowlog': Get<Empty, ClusterSlowLog>;
   nodes: Get<Empty, { nodes: NodeStatus[] }>;
   /** The fields of each line of CLIENT LIST. */
@@ -134,10 +130,6 @@ interface Routes {
   'check-import': Upload<Empty, { keys: number }>;
   import: Upload<DatabaseRequest & { existing?: 'skip' | 'replace' }, ImportResult>;
 
-  key: Get<
-    KeyRequest & PageRequest & { long?: Flag },
-    KeyMetadata & Partial<ValuePage> & { groups: ConsumerGroup[] | undefined }
-  >;
   /** With `noTouch`, it fails if reading the key would change its LRU or LFU data. */
   'key-facts': Get<KeyRequest & { noTouch?: Flag }, KeyFacts>;
   'stream-groups': Get<KeyRequest, { groups: ConsumerGroup[]; isCut: boolean }>;

@@ -20,12 +20,6 @@ export interface KeyFacts extends KeyMetadata, Partial<KeyLocation> {
   length: number | null | undefined;
 }
 
-/** One page of a value: rows of one or two columns. */
-export interface ValuePage extends Paged {
-  length: number;
-  rows: Shown[][];
-}
-
 /** The fields of XINFO CONSUMERS that the web UI shows. */
 export interface Consumer {
   name: Shown;

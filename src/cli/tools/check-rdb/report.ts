@@ -11,11 +11,13 @@
  * The exception is that redis-check-rdb's source locations ("function at rdb.c:2203") are omitted.
  * Strings are latin1: one character per byte.
  */
+
 import type { Disk } from '../../../formats/disk.js';
 import { RdbFault } from '../../../formats/rdb/fault.js';
 import { TYPE_NAMES } from '../../../formats/rdb/format.js';
 import { TORN_STREAM_ADVICE } from '../../../formats/rdb/torn-stream.js';
 import type { Doing } from '../../../formats/rdb/walker.js';
+import { trySystem } from '../../../platform/try-system.js';
 import { untilNul } from '../../../text/c-string.js';
 import { RdbCheck } from './check.js';
 import type { RdbSummary } from './summary.js';
@@ -101,11 +103,7 @@ function summaryHooks(summary: RdbSummary) {
 }
 
 function sizeOf({ files }: RdbCheckHost, fd: number): number {
-  try {
-    return files.size(fd);
-  } catch {
-    return 0;
-  }
+  return trySystem(() => files.size(fd)) ?? 0;
 }
 
 /** @returns the I/O error, if reading failed */
