@@ -1,6 +1,8 @@
 /** Hard links and durable copies of data files, which must be on the real disk. */
+
 import { constants, copyFileSync, linkSync } from 'node:fs';
 import type { Disk } from './disk.js';
+import { openFile } from './open-file.js';
 
 /** @returns false if the file is on another file system, or on one without hard links */
 export function tryLink(from: string, to: string): boolean {
@@ -18,12 +20,8 @@ export function copyFile(disk: Disk, from: string, to: string): void {
   disk.close(disk.open(to, 'fresh', from));
   copyFileSync(from, to, constants.COPYFILE_FICLONE);
   // The copy may be read-only, but Windows fsyncs only a file that is open for writing.
-  const fd = disk.open(to, process.platform === 'win32' ? 'repair' : 'read');
-  try {
-    disk.sync(fd);
-  } finally {
-    disk.close(fd);
-  }
+  using copy = openFile(disk, to, process.platform === 'win32' ? 'repair' : 'read');
+  disk.sync(copy.fd);
 }
 
 /**

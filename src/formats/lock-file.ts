@@ -13,9 +13,11 @@
  * The file is read through the locked descriptor only. That still works after a rival has removed it,
  * and SMB and Windows refuse any other descriptor.
  */
+
 import { performance } from 'node:perf_hooks';
 import { processExists } from '../platform/processes.js';
 import { clearInterval, setInterval } from '../platform/timers.js';
+import { trySystem } from '../platform/try-system.js';
 import type { Disk } from './disk.js';
 import type { OpenedLock } from './kernel-lock.js';
 import { type HolderAddress, holderLine, type LockHolder, parseHolder } from './lock-holder.js';
@@ -120,25 +122,19 @@ export class LockFile {
   release(): void {
     if (!this.isOpen) return;
     const { disk } = this.parts;
-    const attempt = (act: () => void) => {
-      try {
-        act();
-      } catch {
-        // A leftover lock file is harmless: the next server takes it over.
-      }
-    };
+    // Errors are ignored: the next server takes over a leftover lock file.
     const close = () => disk.close(this.opened.fd);
     clearInterval(this.timer);
     this.isOpen = false;
     let isOwn = false;
-    attempt(() => {
+    trySystem(() => {
       isOwn = this.renewals > 0 && this.readHolder()?.token === this.token && this.isAt(this.path);
     });
     const remove = () => isOwn && disk.remove(this.path);
     // Windows removes no open file, whether the next holder's or this one. Elsewhere the lock must
     // last until the file is gone.
     for (const step of process.platform === 'win32' ? [close, remove] : [remove, close])
-      attempt(step);
+      trySystem(step);
   }
 
   private get needsChecks(): boolean {

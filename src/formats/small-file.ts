@@ -2,9 +2,11 @@
  * Reads and atomically replaces small files, such as config files. All functions throw the disk's
  * errors.
  */
+
 import { dirname } from 'node:path';
 import { fileError } from '../text/system-error.js';
 import type { Disk, Done } from './disk.js';
+import { openFile } from './open-file.js';
 
 /** Errors that mean that the file is a mount point, or that its directory is not writable. */
 const NOT_REPLACEABLE = new Set(['EBUSY', 'EXDEV', 'EACCES', 'EPERM', 'EROFS']);
@@ -16,17 +18,13 @@ export function hasFile(disk: Disk, path: string): boolean {
   return disk.isFile(path);
 }
 
-export function readSmallFile(disk: Disk, path: string): Buffer {
-  const fd = disk.open(path, 'read');
-  try {
-    const bytes = Buffer.alloc(disk.size(fd));
-    let length = 0;
-    for (let count = -1; count !== 0 && length < bytes.length; length += count)
-      count = disk.read(fd, bytes, length, bytes.length - length, length);
-    return bytes.subarray(0, length);
-  } finally {
-    disk.close(fd);
-  }
+export function readSmallFile(disk: Disk, path: string, maxBytes = Infinity): Buffer {
+  using file = openFile(disk, path, 'read');
+  const bytes = Buffer.alloc(Math.min(disk.size(file.fd), maxBytes));
+  let length = 0;
+  for (let count = -1; count !== 0 && length < bytes.length; length += count)
+    count = disk.read(file.fd, bytes, length, bytes.length - length, length);
+  return bytes.subarray(0, length);
 }
 
 /**
@@ -35,12 +33,10 @@ export function readSmallFile(disk: Disk, path: string): Buffer {
  */
 export function replaceSmallFile(disk: Disk, path: string, bytes: Uint8Array): void {
   const temporary = `${path}.tmp`;
-  const fd = disk.open(temporary, 'whole', path);
-  try {
-    writeAll(disk, fd, bytes);
-    disk.sync(fd);
-  } finally {
-    disk.close(fd);
+  {
+    using file = openFile(disk, temporary, 'whole', path);
+    writeAll(disk, file.fd, bytes);
+    disk.sync(file.fd);
   }
   disk.rename(temporary, path);
 }

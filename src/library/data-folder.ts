@@ -1,7 +1,9 @@
 /** What a server's `dir` holds before the server starts: the files that its options name, and other data. */
-import { closeSync, existsSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { manifestName } from '../formats/aof/manifest.js';
+import { nodeDisk } from '../formats/disk.js';
+import { readSmallFile } from '../formats/small-file.js';
 import { type FileTimes, isLater } from '../persistence/loading/left-out.js';
 import { trySystem } from '../platform/try-system.js';
 import { ConfigError } from '../server/config/config-error.js';
@@ -119,12 +121,6 @@ function namesIn(dir: string): string[] {
 
 /** Empty unless it is a regular file that can be read. */
 function startOf(path: string): string {
-  const fd = trySystem(() => (statSync(path).isFile() ? openSync(path, 'r') : undefined));
-  if (fd === undefined) return '';
-  try {
-    const bytes = Buffer.alloc(START_BYTES);
-    return bytes.toString('latin1', 0, readSync(fd, bytes));
-  } finally {
-    closeSync(fd);
-  }
+  const read = () => statSync(path).isFile() && readSmallFile(nodeDisk, path, START_BYTES);
+  return (trySystem(read) || Buffer.alloc(0)).toString('latin1');
 }

@@ -2,16 +2,12 @@
  * Keeps the event loop alive while the library waits for a server whose own handles are
  * unreferenced.
  */
-import { clearInterval, setInterval } from '../platform/timers.js';
+import { setInterval } from '../platform/timers.js';
 
 const LONG_MS = 0x7fffffff;
 
 /** Keeps the process alive until `work` is done, even if the server itself does not (`keepsProcess: false`). */
 export async function keepAwake<T>(work: () => Promise<T>): Promise<T> {
-  const timer = setInterval(() => {}, LONG_MS);
-  try {
-    return await work();
-  } finally {
-    clearInterval(timer);
-  }
+  using _timer = setInterval(() => {}, LONG_MS);
+  return await work();
 }

@@ -36,9 +36,7 @@ function mapStack(stack: string): string {
     // Another bundler has made an ES module of this code, which has no `__filename` and none of these maps.
     return stack;
   }
-  const prefixes = [pathToFileURL(folder).href, folder].map((prefix) =>
-    prefix.replace(/[^\w/]/g, '\\$&'),
-  );
+  const prefixes = [pathToFileURL(folder).href, folder].map(RegExp.escape);
   // ES modules have a URL, CommonJS files a path, and code from the code cache a bare file name.
   const position = new RegExp(
     `(?<=at |\\()(?:${prefixes.join('|')})?([\\w-]+\\.c?js):(\\d+):(\\d+)`,

@@ -3,7 +3,8 @@
 type ErrorClass = new (...args: never[]) => Error;
 
 /** Node.js rejects a path with a zero byte, which a client can configure, before the system sees it. */
-const SYSTEM_CODE = /^(E(?!RR_)\w+|UNKNOWN|ERR_ACCESS_DENIED|ERR_INVALID_ARG_VALUE)$/;
+const SYSTEM_CODE =
+  /^(E(?!RR_)\w+|UNKNOWN|ERR_(ACCESS_DENIED|SYSTEM_ERROR|FS_\w+|INVALID_ARG_VALUE))$/;
 
 /**
  * @param expected a further class of errors that is no bug

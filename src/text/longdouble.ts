@@ -136,11 +136,6 @@ export function isFiniteLongDouble(x: LongDouble): boolean {
   return x.kind === 'finite';
 }
 
-/** NaN arises only from adding opposite infinities. */
-export function isNaNLongDouble(x: LongDouble): boolean {
-  return x.kind === 'nan';
-}
-
 /**
  * Formats a number as INCRBYFLOAT stores and returns it: at most 17 decimals, no exponent, no
  * trailing zeros, and never `-0`. The special values are `inf`, `-inf` and `nan`.

@@ -4,7 +4,6 @@ import {
   addLongDouble,
   formatLongDouble,
   isFiniteLongDouble,
-  isNaNLongDouble,
   parseLongDouble,
 } from '../../src/text/longdouble.js';
 import { cpuMs } from '../support/work-time.js';
@@ -189,12 +188,12 @@ describe('infinities', () => {
     expect(formatLongDouble(addLongDouble(one, minus))).toBe('-inf');
     expect(formatLongDouble(addLongDouble(minus, minus))).toBe('-inf');
     const nan = addLongDouble(plus, minus);
-    expect(isNaNLongDouble(nan)).toBe(true);
+    expect(nan.kind).toBe('nan');
     expect(formatLongDouble(addLongDouble(nan, one))).toBe('nan');
   });
 
   it('are neither finite nor NaN', () => {
     expect(isFiniteLongDouble(plus)).toBe(false);
-    expect(isNaNLongDouble(plus)).toBe(false);
+    expect(plus.kind).not.toBe('nan');
   });
 });

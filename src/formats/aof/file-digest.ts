@@ -2,9 +2,11 @@
  * The size and running CRC-32 of an AOF file, and the CRC's value at the end of each block. One digest
  * serves both the checksum file (sums-file.ts) and the replication positions (position-annotations.ts).
  */
+
 import { bufferPool } from '../../datastructs/memory/buffer-pool.js';
 import { crc32 } from '../crc32.js';
 import type { Disk } from '../disk.js';
+import { openFile } from '../open-file.js';
 import type { ReadAt } from './reader.js';
 
 /** By file name. A file whose digest is unknown has no entry. */
@@ -40,16 +42,13 @@ export class FileDigest implements DigestData {
 
   /** Reads a finished file. @returns undefined if that fails */
   static ofFile(disk: Disk, path: string): FileDigest | undefined {
-    let fd: number | undefined;
     try {
-      fd = disk.open(path, 'read');
-      const size = disk.size(fd);
+      using file = openFile(disk, path, 'read');
+      const size = disk.size(file.fd);
       const scale = Math.ceil(size / (BLOCK_BYTES * FINISHED_BLOCKS_MAX)) || 1;
-      return new FileDigest(BLOCK_BYTES * scale).resized(readerOf(disk, fd), size);
+      return new FileDigest(BLOCK_BYTES * scale).resized(readerOf(disk, file.fd), size);
     } catch {
       return undefined;
-    } finally {
-      if (fd !== undefined) disk.close(fd);
     }
   }
 

@@ -8,8 +8,10 @@
  * (Redis truncates an earlier file too, and then exits.)
  * Source: `loadSingleAppendOnlyFile` and `loadAppendOnlyFiles` in Redis 7.2's aof.c.
  */
+
 import { systemErrorText } from '../../text/system-error.js';
 import type { Disk } from '../disk.js';
+import { openFile } from '../open-file.js';
 import { AofError } from './aof-error.js';
 import type { FileVerdict } from './file-reader.js';
 import type { Manifest } from './manifest.js';
@@ -142,16 +144,13 @@ function judgeCorrupt(
 
 /** Truncates the file and fsyncs it. @throws AofError */
 export function cutBack(files: Disk, path: string, name: string, size: number): void {
-  let fd = -1;
   try {
-    fd = files.open(path, 'repair');
-    files.truncate(fd, size);
-    files.sync(fd);
+    using file = openFile(files, path, 'repair');
+    files.truncate(file.fd, size);
+    files.sync(file.fd);
   } catch (error) {
     const why = `Error truncating the AOF file ${name}: ${systemErrorText(error)}`;
     throw new AofError(why, [why, unexpectedEnd(name)]);
-  } finally {
-    if (fd >= 0) files.close(fd);
   }
 }
 

@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Disk } from '../disk.js';
-import { hasFile } from '../small-file.js';
+import { hasFile, readSmallFile } from '../small-file.js';
 import { AofError } from './aof-error.js';
 import { aofPartOf, Manifest, manifestName, needsUpgrade, tempManifestName } from './manifest.js';
 import { manifestDamage } from './mismatch.js';
@@ -216,25 +216,10 @@ export class ManifestStore {
  * @throws AofError if it cannot be opened or read
  */
 export function readManifest(files: Disk, path: string): Manifest | ManifestFault {
-  let fd = -1;
   try {
-    fd = files.open(path, 'read');
-    return parseManifest(readAll(files, fd));
+    return parseManifest(readSmallFile(files, path, MANIFEST_MAX_BYTES));
   } catch (error) {
     const why = systemErrorText(error);
     throw new AofError(`Fatal error: can't open the AOF manifest file ${path} for reading: ${why}`);
-  } finally {
-    if (fd >= 0) files.close(fd);
   }
-}
-
-function readAll(files: Disk, fd: number): Uint8Array {
-  const bytes = Buffer.alloc(Math.min(files.size(fd), MANIFEST_MAX_BYTES));
-  let at = 0;
-  while (at < bytes.length) {
-    const got = files.read(fd, bytes, at, bytes.length - at, at);
-    if (got === 0) break;
-    at += got;
-  }
-  return bytes.subarray(0, at);
 }

@@ -15,6 +15,7 @@
  * The offset cannot be computed from the commands, because the replication stream also contains PINGs.
  * A member of a synchronous group writes one more line before these (group-record.ts).
  */
+
 import type { Disk } from '../disk.js';
 import {
   asDiverged,
@@ -23,6 +24,7 @@ import {
   type GroupRecord,
   parseGroupRecord,
 } from '../group-record.js';
+import { openFile } from '../open-file.js';
 import type { CommandBuffer } from './command-buffer.js';
 import { type Digests, FileDigest } from './file-digest.js';
 import type { AofFile } from './manifest.js';
@@ -218,16 +220,13 @@ export class PositionReader {
 /** Whether an AOF is small, or seems to end with a position. @param paths its files, in order */
 export function isWorthDigesting(disk: Disk, paths: readonly string[], size: number): boolean {
   if (size <= ALWAYS_DIGESTED_BYTES) return true;
-  let fd: number | undefined;
   try {
-    fd = disk.open(paths.findLast((path) => disk.sizeOf(path) > 0)!, 'read');
+    using file = openFile(disk, paths.findLast((path) => disk.sizeOf(path) > 0)!, 'read');
     const tail = Buffer.alloc(TAIL_BYTES);
-    disk.read(fd, tail, 0, TAIL_BYTES, Math.max(0, disk.size(fd) - TAIL_BYTES));
+    disk.read(file.fd, tail, 0, TAIL_BYTES, Math.max(0, disk.size(file.fd) - TAIL_BYTES));
     return tail.includes(POSITION_PREFIX);
   } catch {
     // The load reports the error.
     return false;
-  } finally {
-    if (fd !== undefined) disk.close(fd);
   }
 }

@@ -14,10 +14,12 @@
  * As the AOF grows, marks are appended and the header is overwritten. Nothing waits for an fsync of this
  * file, so any earlier header and any subset of the marks must be usable. Each has a check of its own.
  */
+
 import { systemErrorText } from '../../text/system-error.js';
 import { crc32 } from '../crc32.js';
 import { CRC64_BYTES } from '../crc64.js';
 import type { Disk } from '../disk.js';
+import { openFile } from '../open-file.js';
 import { readSmallFile, writeAll } from '../small-file.js';
 import type { DigestData } from './file-digest.js';
 
@@ -80,14 +82,10 @@ function parse(bytes: Buffer): Sums | undefined {
 /** Whether a file is an RDB file that ends with a CRC-64. It then needs no checksum file. */
 export function hasOwnChecksum(disk: Disk, path: string): boolean {
   if (!path.endsWith('.rdb')) return false;
-  const fd = disk.open(path, 'read');
-  try {
-    const end = Buffer.alloc(CRC64_BYTES);
-    disk.read(fd, end, 0, end.length, Math.max(0, disk.size(fd) - end.length));
-    return end.some((byte) => byte !== 0);
-  } finally {
-    disk.close(fd);
-  }
+  using file = openFile(disk, path, 'read');
+  const end = Buffer.alloc(CRC64_BYTES);
+  disk.read(file.fd, end, 0, end.length, Math.max(0, disk.size(file.fd) - end.length));
+  return end.some((byte) => byte !== 0);
 }
 
 /** Writes a checksum file, and keeps it up with a growing digest. Methods throw the disk's errors. */

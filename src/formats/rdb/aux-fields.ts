@@ -1,5 +1,7 @@
 /** Reads the AUX fields at the start of an RDB file, without loading it. */
+
 import type { Disk } from '../disk.js';
+import { openFile } from '../open-file.js';
 import { RDB_HEADER_BYTES, RdbOpcode } from './format.js';
 import { RdbInput, StringSlot } from './input.js';
 
@@ -11,10 +13,9 @@ export function readAuxFields(disk: Disk, path: string): Map<string, string> {
   const fields = new Map<string, string>();
   const head = Buffer.alloc(HEAD_BYTES);
   const slot = new StringSlot();
-  let fd: number | undefined;
   try {
-    fd = disk.open(path, 'read');
-    const input = RdbInput.of(head, 0, disk.read(fd, head, 0, HEAD_BYTES, RDB_HEADER_BYTES));
+    using file = openFile(disk, path, 'read');
+    const input = RdbInput.of(head, 0, disk.read(file.fd, head, 0, HEAD_BYTES, RDB_HEADER_BYTES));
     const text = (): string => {
       input.string(slot);
       return Buffer.from(slot.view()).toString('latin1');
@@ -23,7 +24,5 @@ export function readAuxFields(disk: Disk, path: string): Map<string, string> {
     return fields;
   } catch {
     return new Map();
-  } finally {
-    if (fd !== undefined) disk.close(fd);
   }
 }

@@ -2,8 +2,10 @@
  * Finds the Node.js that runs snapshot workers. An upgrade may remove or replace the server's own while it
  * runs. The new file is never started: it may be half written, or a version that respd does not support.
  */
+
 import { realpathSync, statSync } from 'node:fs';
 import { IS_NODE, isPackagedApplication } from '../../platform/runtime.js';
+import { trySystem } from '../../platform/try-system.js';
 
 const original = { path: process.execPath, identity: identityOf(process.execPath) };
 
@@ -15,19 +17,11 @@ export function nodeProgram(): string | undefined {
   if (isPackagedApplication()) return undefined;
   if (identityOf(path) === original.identity) return path;
   if (!IS_NODE || process.platform !== 'linux') return undefined;
-  try {
-    // This link works even if the file is deleted. For the launcher shell, "self" would be the shell.
-    return `${realpathSync('/proc/self')}/exe`;
-  } catch {
-    return undefined;
-  }
+  // This link works even if the file is deleted. For the launcher shell, "self" would be the shell.
+  return trySystem(() => `${realpathSync('/proc/self')}/exe`);
 }
 
 function identityOf(path: string): string | undefined {
-  try {
-    const { ino, mtimeMs, size } = statSync(path);
-    return `${ino} ${size} ${mtimeMs}`;
-  } catch {
-    return undefined;
-  }
+  const stats = trySystem(() => statSync(path));
+  return stats && `${stats.ino} ${stats.size} ${stats.mtimeMs}`;
 }

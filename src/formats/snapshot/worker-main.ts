@@ -10,6 +10,7 @@ import { readSync, writeFileSync, writeSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';
 import { withView } from '../../datastructs/memory/views.js';
 import { sleepSync } from '../../platform/sleep.js';
+import { trySystem } from '../../platform/try-system.js';
 import { wouldBlock } from '../../text/system-error.js';
 import { nodeDisk } from '../disk.js';
 import {
@@ -100,7 +101,7 @@ function work(): SaveAnswer | undefined {
       process.title = job.title;
       worker = new SaveWorker({ ...job, directory: enter(job.directory) }, nodeDisk, process.pid);
       // If the server is gone, the next read detects that and the file is deleted.
-      if (worker.failure === undefined) attempt(() => writeLine(READY));
+      if (worker.failure === undefined) trySystem(() => writeLine(READY));
     } else if (kind === FrameKind.Data) worker!.data(payload, 0, len, places, placeCount);
     else return worker!.finish(payload.subarray(0, len));
     // Report a failure at once, so that the server stops sending.
@@ -120,16 +121,8 @@ function work(): SaveAnswer | undefined {
  */
 function stepBack(): void {
   const priority = Math.min(getPriority() + LOWER_PRIORITY, LOWEST_PRIORITY);
-  attempt(() => setPriority(priority));
-  attempt(() => writeFileSync(SESSION_PRIORITY, String(priority)));
-}
-
-function attempt(run: () => void): void {
-  try {
-    run();
-  } catch {
-    // Best effort.
-  }
+  trySystem(() => setPriority(priority));
+  trySystem(() => writeFileSync(SESSION_PRIORITY, String(priority)));
 }
 
 // Without a handler, SIGUSR1 starts Node's debugger.

@@ -8,6 +8,7 @@
  * what only the checksum files show.
  * `--summary` adds statistics per command, and is the default on a terminal.
  */
+
 import { dirname } from 'node:path';
 import { AofError } from '../../../formats/aof/aof-error.js';
 import { beginsWithRdb } from '../../../formats/aof/file-reader.js';
@@ -15,6 +16,7 @@ import { readManifest } from '../../../formats/aof/manifest-store.js';
 import { manifestDamage } from '../../../formats/aof/mismatch.js';
 import { MANIFEST_LINE_MAX, ManifestFault } from '../../../formats/aof/parse-manifest.js';
 import type { Disk } from '../../../formats/disk.js';
+import { trySystem } from '../../../platform/try-system.js';
 import { systemErrorText } from '../../../text/system-error.js';
 import { latin1Of, utf8Of } from '../texts.js';
 import { CFile, parseLong } from './c-file.js';
@@ -207,12 +209,8 @@ function readLine(session: CheckSession, input: CFile, path: string): Buffer | u
 function isRdb(session: CheckSession, path: string): boolean {
   const { files } = session;
   return withFile(session, path, (fd) => {
-    try {
-      return files.size(fd) >= RDB_MIN_BYTES && beginsWithRdb(files, fd);
-    } catch {
-      // A directory, for example. The check of its commands reports the error.
-      return false;
-    }
+    // It fails for a directory, for example. The check of its commands reports the error.
+    return trySystem(() => files.size(fd) >= RDB_MIN_BYTES && beginsWithRdb(files, fd)) ?? false;
   });
 }
 

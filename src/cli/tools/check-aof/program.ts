@@ -1,7 +1,9 @@
 /** Runs respd-check-aof (command.ts) with the arguments and the I/O of this process. */
+
 import { readSync } from 'node:fs';
 import { nodeDisk } from '../../../formats/disk.js';
 import { mapUncaughtStacks } from '../../../platform/stack-trace.js';
+import { trySystem } from '../../../platform/try-system.js';
 import { reportRdb } from '../check-rdb/report.js';
 import { randomUnit, ToolOutput } from '../node-host.js';
 import { runCheckAof } from './command.js';
@@ -11,11 +13,7 @@ const MONTHS = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ');
 
 function ask(): string {
   const byte = Buffer.alloc(1);
-  try {
-    return readSync(STDIN, byte, 0, 1, null) === 0 ? '' : byte.toString('latin1');
-  } catch {
-    return '';
-  }
+  return trySystem(() => readSync(STDIN, byte, 0, 1, null)) ? byte.toString('latin1') : '';
 }
 
 /** Formats a warning as in the server log: pid, role C (child process or tool) and time. */
