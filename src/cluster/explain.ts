@@ -185,8 +185,7 @@ function byNode(
   const groups = new Map<ClusterNode, number[]>();
   for (const slot of slots) {
     const node = nodeOf(slot);
-    if (node === undefined) continue;
-    groups.getOrInsertComputed(node, () => []).push(slot);
+    if (node !== undefined) groups.getOrInsertComputed(node, () => []).push(slot);
   }
   return groups;
 }

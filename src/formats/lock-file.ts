@@ -21,6 +21,7 @@ import { trySystem } from '../platform/try-system.js';
 import type { Disk } from './disk.js';
 import type { OpenedLock } from './kernel-lock.js';
 import { type HolderAddress, holderLine, type LockHolder, parseHolder } from './lock-holder.js';
+import { writeAll } from './small-file.js';
 
 /** These use real time rather than the server's clock, because the other side is another process. */
 export const LEASE_MS = 5000;
@@ -198,9 +199,7 @@ export class LockFile {
   }
 
   private write(text: string, position: number): void {
-    const bytes = Buffer.from(text, 'latin1');
-    for (let at = 0; at < bytes.length;)
-      at += this.parts.disk.writeAt(this.opened.fd, bytes, at, bytes.length - at, position + at);
+    writeAll(this.parts.disk, this.opened.fd, Buffer.from(text, 'latin1'), position);
   }
 }
 

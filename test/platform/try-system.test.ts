@@ -1,9 +1,9 @@
 /** `trySystem` hides the errors of the system, and no bug. */
-import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { expect, test } from 'vitest';
 import { trySystem } from '../../src/platform/try-system.js';
+import { execFileSync } from '../support/run-sync.js';
 
 test.each([
   ['a missing file', () => readFileSync('/no/such/file')],

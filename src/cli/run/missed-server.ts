@@ -2,10 +2,10 @@
 
 import { readFileSync, statSync } from 'node:fs';
 import { connect } from 'node:net';
+import { DEFAULT_PORT } from '../../library/environment.js';
 import { trySystem } from '../../platform/try-system.js';
 import { fileText, linesOf } from '../../server/config/config-lines.js';
 
-const DEFAULT_PORT = 6379;
 const PROBE_MS = 200;
 const ENV_FILES = ['.env', '.env.local', '.env.development', '.env.test'];
 const ADDRESS = /^(?:export\s+)?(\w*REDIS_(?:URL|HOST|PORT)(?=\s*=)|\w+(?=\s*=.*rediss?:\/\/))/;

@@ -15,13 +15,8 @@ import type { ClusterView } from './view.js';
 export function listOpenSlots({ importing, migrating }: SlotTable): OpenSlots[] {
   const list: OpenSlots[] = [];
   for (const open of [migrating, importing]) {
-    const byPartner = new Map<ClusterNode, number[]>();
-    for (const [slot, partner] of open) {
-      byPartner.getOrInsertComputed(partner, () => []).push(slot);
-    }
-    for (const [{ id }, slots] of byPartner) {
-      list.push({ partner: id, isMigrating: open === migrating, slots });
-    }
+    for (const [{ id }, entries] of Map.groupBy(open, ([, partner]) => partner))
+      list.push({ partner: id, isMigrating: open === migrating, slots: entries.map(([n]) => n) });
   }
   return list;
 }

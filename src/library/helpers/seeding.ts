@@ -61,18 +61,15 @@ export async function seed(
   const isCluster = masters[0]!.direct.server.routes !== undefined;
   for (const _ of batchesOf(masters, commands, only)) if (isCluster) await nextTurn();
   const connections = new Map<Server, Connection>();
-  try {
-    for (const batch of batchesOf(masters, commands, only)) {
-      for (const [server, steps] of batch) {
-        checkReplies(
-          steps,
-          await connections.getOrInsertComputed(server, () => new Connection(server)).send(steps),
-        );
-      }
-      if (isCluster) await nextTurn();
+  using opened = new DisposableStack();
+  for (const batch of batchesOf(masters, commands, only)) {
+    for (const [server, steps] of batch) {
+      const connection = connections.getOrInsertComputed(server, () =>
+        opened.use(new Connection(server)),
+      );
+      checkReplies(steps, await connection.send(steps));
     }
-  } finally {
-    for (const connection of connections.values()) connection.close();
+    if (isCluster) await nextTurn();
   }
 }
 
@@ -203,7 +200,7 @@ class Connection {
     await new Promise(nextTick);
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     this.client?.close(false);
     this.link.close();
   }

@@ -14,8 +14,9 @@
  *
  * Source: https://docs.kernel.org/admin-guide/cgroup-v2.html and cgroup-v1/memory.html
  */
-import { readFileSync } from 'node:fs';
+
 import { totalmem } from 'node:os';
+import { readSystemFile } from '../../platform/system-file.js';
 
 export interface MachineMemory {
   /** The machine's physical memory; Infinity if the system reports 0, which means unknown. */
@@ -29,7 +30,7 @@ const GROUP = /^\d+:([^:]*):(\/.*)$/gm;
 const INHERITED_LIMIT = /^hierarchical_memory_limit (\d+)$/m;
 
 /** @param read returns a file's contents, or '' if the file does not exist */
-export function machineMemory(read = readText, reportedBytes = totalmem()): MachineMemory {
+export function machineMemory(read = readSystemFile, reportedBytes = totalmem()): MachineMemory {
   const totalBytes = reportedBytes || Number.POSITIVE_INFINITY;
   let usableBytes = totalBytes;
   for (const [, controllers = '', path = ''] of read('/proc/self/cgroup').matchAll(GROUP)) {
@@ -52,12 +53,4 @@ export function machineMemory(read = readText, reportedBytes = totalmem()): Mach
 function withParents(path: string): string[] {
   const names = path.split('/').filter((name) => name !== '');
   return [...names.map((_, i) => `/${names.slice(0, i + 1).join('/')}`), ''];
-}
-
-function readText(path: string): string {
-  try {
-    return readFileSync(path, 'latin1');
-  } catch {
-    return '';
-  }
 }

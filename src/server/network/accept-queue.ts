@@ -6,8 +6,9 @@
  * Linux counts overflows only system-wide. An overflow of this server's queue is followed by a full
  * queue of connections accepted back to back, so the counter is read only after such a burst.
  */
-import { readFileSync } from 'node:fs';
+
 import { LogThrottle } from '../../platform/log-throttle.js';
+import { readSystemFile } from '../../platform/system-file.js';
 import type { Log } from '../api/log.js';
 import type { DirectiveValues } from '../config/directives/index.js';
 
@@ -70,14 +71,5 @@ export class AcceptQueueWatch {
   private readOverflows(): number {
     const [names = '', counts = ''] = this.read('/proc/net/netstat').match(/^TcpExt:.*/gm) ?? [];
     return Number(counts.split(' ')[names.split(' ').indexOf('ListenOverflows')] ?? 0);
-  }
-}
-
-/** @returns '' if the system has no such file */
-function readSystemFile(path: string): string {
-  try {
-    return readFileSync(path, 'latin1');
-  } catch {
-    return '';
   }
 }

@@ -13,7 +13,7 @@ import { nodeDisk } from '../../formats/disk.js';
 import { FORM_DEFAULTS, withDefaults } from '../../library/form-defaults.js';
 import { expect, fingerprintOf, givenOptions, writerOf } from '../../library/own-options.js';
 import { processExists } from '../../platform/processes.js';
-import { clearTimeout, setTimeout } from '../../platform/timers.js';
+import { setTimeout } from '../../platform/timers.js';
 import { ControlConnection } from './connection.js';
 import type { Descriptor, Plan, RunServer } from './descriptor.js';
 import { type ErrorFields, reviveError } from './errors.js';
@@ -177,14 +177,12 @@ function readAddressFile(dir: string): AddressFile | undefined {
 
 async function tryHold(descriptor: Descriptor): Promise<ControlConnection | undefined> {
   const connection = new ControlConnection(descriptor);
-  const timer = setTimeout(() => connection.link.close(), HOLD_TIMEOUT_MS);
+  using _timer = setTimeout(() => connection.link.close(), HOLD_TIMEOUT_MS);
   try {
     await connection.request(['HOLD']);
     return connection;
   } catch {
     connection.link.close();
     return undefined;
-  } finally {
-    clearTimeout(timer);
   }
 }
