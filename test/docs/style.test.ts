@@ -13,8 +13,8 @@ const MAX_LINES = 70;
 /** Hot loops that keep their state in local variables. Splitting them would move that state to the heap. */
 const LONG_FUNCTIONS = [
   'src/formats/aof/reader.ts parse',
-  'src/resp/request-reader.ts parse',
   'src/lua/lib/pattern-matcher.ts search',
+  'src/resp/request-reader.ts parse',
   'src/text/grisu2.ts takeDigits',
 ];
 
