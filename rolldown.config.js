@@ -168,8 +168,12 @@ const server = {
   input: INPUTS,
   external: (id) => isBuiltin(id),
   platform: 'node',
-  // Removes the AMD branch of a package, which webpack would take for an export of the whole chunk.
-  transform: { define: { 'typeof define': '"undefined"' } },
+  transform: {
+    // Removes the AMD branch of a package, which webpack would take for an export of the whole chunk.
+    define: { 'typeof define': '"undefined"' },
+    // Rewrites `using`, which the webpack of Next.js cannot parse.
+    target: 'es2025',
+  },
   checks: { pluginTimings: false },
   experimental: NO_PATH_COMMENTS,
   plugins: [

@@ -288,10 +288,7 @@ async function main() {
   const writesOwnTables = values.docs && positionals.join() !== 'spec';
   if (writesOwnTables && (positionals.length > 0 || values.pipeline !== DEPTHS))
     throw new Error('--docs selects the benchmarks and pipeline depths itself.');
-  const what =
-    positionals.length > 0
-      ? positionals
-      : [...USUAL_TESTS, 'jobs'];
+  const what = positionals.length > 0 ? positionals : [...USUAL_TESTS, 'jobs'];
   const results = await (writesOwnTables ? measureForManual(options) : measure(what, options));
   if (values.json !== undefined)
     writeFileSync(values.json, `${JSON.stringify(results, null, 2)}\n`);

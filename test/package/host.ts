@@ -91,7 +91,7 @@ const features = {
   'io-threads': () => using({ 'io-threads': 2 }),
   cluster: () => deployed(respd.createCluster({ tls: true })),
   Sentinel: () => deployed(respd.createSentinels({ tls: true })),
-  'DEBUG and MEMORY': () => using({ 'enable-debug-command': 'yes', dir: mkdtempSync('host-') }, async (redis) => {
+  'DEBUG and MEMORY': () => using({ 'enable-debug-command': 'yes', dir: mkdtempSync('host-'), appendonly: false }, async (redis) => {
     for (const line of ['DEBUG POPULATE 9', 'DEBUG RELOAD', 'DEBUG DIGEST', 'MEMORY PURGE', 'MEMORY STATS', 'MEMORY DOCTOR'])
       await redis.call(...line.split(' '));
   }),
