@@ -25,6 +25,8 @@ import { prepare } from './preparation.js';
 import { isUnsaved, recordSeed, seedWarning } from './seed-record.js';
 import type { RespdServer } from './server-types.js';
 
+type Seed = Iterable<FirstCommand>;
+
 export interface SeedRules {
   /** Overrides when the seed runs. */
   readonly dataFileRuns?: 'always' | 'once' | undefined;
@@ -77,11 +79,8 @@ export async function startServer(
     const isCopied = copiesAtStart && commands.isGiven && !(saves && isStored);
     if (isCopied || config.values[KEEPS_LOADED_DATA]) server.keepAsInitialData();
     else if (isStored && !saves) {
-      const again = { ...temporaryOptions(start), dbfilename: start.dbfilename };
-      const startMs = clock.now();
-      server.initialData = lazily(() =>
-        fixtureCopy(folder, again, startMs, isSkipped ? [] : commands),
-      );
+      const again = { ...start, startMs: clock.now() };
+      server.initialData = lazily(() => fixtureCopy(folder, again, isSkipped ? [] : commands));
     } else if (commands.isGiven) server.initialData = lazily(seedAlone);
     if (!context.writesLog) {
       warn(server.core.loading.warning, { code: 'RESPD_CHECK_DATA' });
@@ -112,7 +111,7 @@ function expectUseOfDir(options: CreateServerOptions, folder: DataFolder): void 
 }
 
 /** Runs the commands in a temporary server, and returns its data. */
-async function copyOf(options: StartOptions, commands: Iterable<FirstCommand>): Promise<DataCopy> {
+async function copyOf(options: StartOptions, commands: Seed): Promise<DataCopy> {
   const server = new EmbeddedServer(options);
   await server.boot();
   try {
@@ -124,15 +123,11 @@ async function copyOf(options: StartOptions, commands: Iterable<FirstCommand>): 
   }
 }
 
-/** Loads a fixture again, at the time of the first start. Each key then gets the TTL that it had. */
-function fixtureCopy(
-  folder: DataFolder,
-  options: StartOptions,
-  startMs: number,
-  commands: Iterable<FirstCommand>,
-): Promise<DataCopy> {
+/** Loads a fixture again, with the clock at `startMs`. Each key then gets the TTL that it had at the start. */
+function fixtureCopy(folder: DataFolder, start: StartOptions, commands: Seed): Promise<DataCopy> {
   if (!folder.hasRdb) throw new Error(`The first reset needs ${folder.rdbPath}, which is gone.`);
-  return copyOf({ ...options, dir: folder.path, clock: 'manual', startMs }, commands);
+  const files = { dir: folder.path, dbfilename: start.dbfilename };
+  return copyOf({ ...temporaryOptions(start), ...files, clock: 'manual' }, commands);
 }
 
 /** Most servers are never reset, and need no copy of their data. */

@@ -121,6 +121,6 @@ function namesIn(dir: string): string[] {
 
 /** Empty unless it is a regular file that can be read. */
 function startOf(path: string): string {
-  const read = () => statSync(path).isFile() && readSmallFile(nodeDisk, path, START_BYTES);
-  return (trySystem(read) || Buffer.alloc(0)).toString('latin1');
+  const read = () => readSmallFile(nodeDisk, path, START_BYTES).toString('latin1');
+  return trySystem(() => (statSync(path).isFile() ? read() : '')) ?? '';
 }

@@ -195,7 +195,7 @@ export class EmbeddedServer implements RespdServer {
         lastClock: isFirst ? undefined : this.clock,
         streamReaders: this.streamReaders,
       };
-      const options = { ...this.options, ...this.foreignFiles?.directives };
+      const options = { ...this.options, ...this.foreignFiles?.restartOptions };
       await bootEmbedded(options, this.context, lasting, {
         onCreated: (...parts) => {
           created = parts;
@@ -274,7 +274,11 @@ export class EmbeddedServer implements RespdServer {
     const initial = await this.initialData?.();
     await this.revive();
     await heldCommandsRun();
-    this.foreignFiles?.forgetSave();
+    if (this.foreignFiles?.hasFixture) {
+      // The next restart must load the fixture.
+      this.core.persistence.cancelSave();
+      this.foreignFiles.forget('dbfilename');
+    }
     this.rewind(this.core.config.values['test-reset-rewinds-clock']);
     if (initial === undefined) clear(this.direct);
     else this.restore(initial);
@@ -483,7 +487,8 @@ export class EmbeddedServer implements RespdServer {
     }
     this.interception.held.stop();
     await Promise.all([this.web.stop(), this.core.stop()]);
-    if (this.isClosed || !hasFiles(this.options)) this.foreignFiles?.remove();
+    if (this.isClosed || !hasFiles(this.options)) this.foreignFiles?.forgetAll();
+    else this.foreignFiles?.forget('appenddirname');
   }
 
   /** Runs `work` after the operations before it; at once if there are none. */

@@ -24,7 +24,7 @@ export class ForeignFiles implements FileGuard {
 
   /** @param onDiverted is called when a write first goes to a temporary file */
   constructor(
-    private readonly hasFixture: boolean,
+    readonly hasFixture: boolean,
     private readonly onDiverted: (kept: string, temporary: string) => void,
   ) {}
 
@@ -38,10 +38,10 @@ export class ForeignFiles implements FileGuard {
     config.fileGuard = this;
   }
 
-  /** The directives with which a restart loads the temporary files. */
-  get directives(): Partial<Record<Directive, string>> {
-    const written = [...this.temporary].filter(([, path]) => existsSync(path));
-    return Object.fromEntries(written.map(([directive, path]) => [directive, basename(path)]));
+  /** The options with which a restart loads the temporary RDB file, if there is one. */
+  get restartOptions(): { dbfilename?: string } {
+    const path = this.temporary.get('dbfilename') ?? '';
+    return existsSync(path) ? { dbfilename: basename(path) } : {};
   }
 
   beforeWrite(directive: Directive): void {
@@ -55,7 +55,7 @@ export class ForeignFiles implements FileGuard {
     }
     config.force(directive, `respd-${this.id}-${config.values[directive]}`);
     if (temporary.size === 0) {
-      process.on('exit', this.remove);
+      process.on('exit', this.forgetAll);
       this.onDiverted(kept, config.values[directive]);
     }
     temporary.set(directive, this.pathOf(directive));
@@ -65,17 +65,16 @@ export class ForeignFiles implements FileGuard {
     this.savedMs = changedMs(this.pathOf('dbfilename'));
   }
 
-  /** Makes a restart load the original RDB file again. */
-  forgetSave(): void {
-    const path = this.temporary.get('dbfilename');
-    if (path !== undefined) rmSync(path, { force: true });
+  /** Deletes a temporary file or directory. */
+  forget(directive: Directive): void {
+    const path = this.temporary.get(directive);
+    if (path !== undefined) rmSync(path, { force: true, recursive: true });
   }
 
-  /** Deletes the temporary files. */
-  readonly remove = (): void => {
-    for (const path of this.temporary.values()) rmSync(path, { force: true, recursive: true });
+  readonly forgetAll = (): void => {
+    for (const directive of this.temporary.keys()) this.forget(directive);
     this.temporary.clear();
-    process.off('exit', this.remove);
+    process.off('exit', this.forgetAll);
   };
 
   private pathOf(directive: Directive): string {

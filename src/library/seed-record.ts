@@ -41,7 +41,7 @@ export function seedWarning(dir: string, dataFile: string | undefined): string |
   if (readFileSync(path, 'utf8') === record) return undefined;
   return (
     `${dataFile} has changed since ${dir} was seeded, and the directory keeps its old data. ` +
-    `${APPLY_SEED}\nTo keep the data and end this warning, delete ${path}.`
+    `${APPLY_SEED}\nTo keep the data without this warning, leave out the data file.`
   );
 }
 

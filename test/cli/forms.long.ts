@@ -1,7 +1,7 @@
 /** All forms of a server read directives alike, and differ only as FORM_DEFAULTS says. */
 import { realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { createServer } from '../../src/index.js';
 import { FORM_DEFAULTS } from '../../src/library/form-defaults.js';
 import { DIRECTIVES } from '../../src/server/config/directives/index.js';
@@ -132,10 +132,9 @@ describe.each(Object.keys(FORMS))('%s', (form) => {
     await close();
   });
 
-  test('with a folder, keeps a key across a restart, or warns', async () => {
-    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
+  test('with a folder, keeps a key across a restart, or is refused', async () => {
     const options = { ...(await base()), dir: opened.folder() };
+    if (form === 'createServer') return expect(start(form, options)).rejects.toThrow('appendonly');
     const counts = [];
     for (let run = 0; run < 2; run++) {
       const { close, redis } = await start(form, options);
@@ -143,8 +142,7 @@ describe.each(Object.keys(FORMS))('%s', (form) => {
       counts.push(await redis.incr('n'));
       await close();
     }
-    if (form !== 'createServer') expect(counts).toEqual([1, 2]);
-    else expect(warn).toHaveBeenCalledWith(expect.any(String), { code: 'RESPD_NOT_SAVED' });
+    expect(counts).toEqual([1, 2]);
   });
 
   if (form === 'createServer') return;

@@ -84,6 +84,13 @@ test.each([
   });
 });
 
+test('each URL of a list counts', async () => {
+  const variables = { NODES: `redis://localhost:1, ${other.url}` };
+  const code = 'console.log(await ask(port));';
+  expect((await run(code, variables)).printed).toBe('ECONNREFUSED');
+  expect((await run(code, { ...variables, RESPD_OTHER_SERVERS: 'NODES' })).printed).toBe(':1');
+});
+
 test('of port variables, only REDIS_PORT counts', async () => {
   const variables = { REDIS_UI_PORT: other.port, MY_REDIS_PORT: other.port };
   expect(await run('console.log(await ask(port));', variables)).toEqual({

@@ -56,7 +56,7 @@ const listOf = async (server) => (await server.call('LRANGE', 'list', 0, -1)).jo
 const filesOf = (dir: string) =>
   readdirSync(dir).map((name) => [name, readFileSync(join(dir, name), 'hex')]);
 
-describe.each(Object.entries(FORMS))('%s', (_form, start) => {
+describe.each(Object.entries(FORMS))('%s', (form, start) => {
   test.each([{ appendonly: true }, { save: '3600 1' }])(
     'with %j is seeded once',
     async (saving) => {
@@ -68,7 +68,8 @@ describe.each(Object.entries(FORMS))('%s', (_form, start) => {
       expect(await listOf(second)).toBe('a,b,c');
       expect(await second.call('CONFIG', 'GET', 'hz')).toEqual(['hz', '7']);
       await second.reset();
-      expect([await listOf(second), warnings]).toEqual(['a,b', []]);
+      const afterReset = form.endsWith('--private') ? 'a,b,c' : 'a,b';
+      expect([await listOf(second), warnings]).toEqual([afterReset, []]);
     },
   );
 
@@ -121,6 +122,26 @@ test.each(['BGSAVE', 'BGREWRITEAOF', 'CONFIG SET appendonly yes', 'CONFIG SET sa
     await expect.poll(() => server.call('INFO')).not.toMatch(/(in_progress|scheduled):1/);
     await server.close();
     expect(filesOf(dir)).toEqual(before);
+  },
+);
+
+test.each(['BGSAVE', 'CONFIG SET appendonly yes'])(
+  'after %s and a reset, each restart loads the fixture',
+  async (line) => {
+    const dir = await fixture();
+    const server = await FORMS.createServer({ dir });
+    await server.reset();
+    for (let i = 0; i < 2; i++) {
+      server.call('RPUSH', 'list', 'changed');
+      await opened.redis(server).call(...line.split(' '));
+      await server.reset();
+      await expect.poll(() => server.call('INFO')).not.toMatch(/(in_progress|scheduled):1/);
+      server.call('RPUSH', 'list', 'unsaved');
+      await server.restart();
+      expect(await listOf(server)).toBe('stored');
+    }
+    await server.close();
+    expect(readdirSync(dir)).toEqual(['dump.rdb']);
   },
 );
 
@@ -184,6 +205,7 @@ describe('in the library, an empty `dir`', () => {
 test.each([
   ['--private --data-file-runs once', 'stored', 'stored'],
   ['--private --data-file-runs always', 'stored,a,b', 'stored,a,b'],
+  ['--private --save 60 1', 'stored', 'stored'],
   ['--data-file-runs once', 'stored', 'a,b'],
   ['--data-file-runs always', 'stored,a,b', 'a,b'],
 ])('%s starts with %s, and resets to %s', async (line, atStart, afterReset) => {

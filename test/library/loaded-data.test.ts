@@ -2,7 +2,7 @@
 /** With `test-reset-keeps-loaded-data`, every form of server resets to the files that it has loaded. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parseRunOptions } from '../../src/cli/run/options.js';
 import {
   createCluster,
@@ -23,6 +23,11 @@ const OPTION = 'test-reset-keeps-loaded-data';
 const KEEPS = { [OPTION]: true };
 const LIBRARY = "#!lua name=lib\nredis.register_function('seven', function() return 7 end)";
 const opened = new Opened();
+// Each SAVE beside a fixture causes a warning.
+beforeEach(() => {
+  const spy = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  return () => spy.mockRestore();
+});
 
 async function fixture(options: object): Promise<string> {
   const dir = opened.folder();

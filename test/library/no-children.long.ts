@@ -46,13 +46,13 @@ test('a server without files starts no child', async () => {
 });
 
 test('a failing fork does not crash the host', async () => {
-  const outcome = await runHost({ dir: opened.folder(), failsFork: true });
+  const outcome = await runHost({ dir: opened.folder(), appendonly: false, failsFork: true });
   expect(outcome).toEqual({ keys: 40, spawns: attempts });
 });
 
 test('a spawn denied by the permission model does not crash the host', async () => {
   const outcome = await runHost(
-    { dir: opened.folder() },
+    { dir: opened.folder(), appendonly: false },
     '--permission',
     '--allow-fs-read=*',
     '--allow-net',

@@ -6,6 +6,7 @@ import {
   isOn,
   MAX_NODES,
   PROCESS_DIRECTIVES,
+  writerOf,
 } from '../../library/own-options.js';
 import type { Option } from '../../server/config/command-line.js';
 import { DIRECTIVES, findDirective } from '../../server/config/directives/index.js';
@@ -121,6 +122,8 @@ export function parseRunOptions(args: readonly string[]): RunOptions {
 
   const options = Object.entries({
     'http-port': has('ui') ? 'any' : undefined,
+    // A reset must not empty a fixture that is being updated.
+    'test-reset-keeps-loaded-data': isShared === false && writerOf(directives) ? true : undefined,
     ...directives,
     files: isShared === false || undefined,
     clock,

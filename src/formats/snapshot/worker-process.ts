@@ -6,12 +6,14 @@
  * Ctrl-C reaches only the server. Its script is not a file, which a bundled server would not have, but
  * precedes the frames on its standard input.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { parse } from 'node:path';
 import type { Readable } from 'node:stream';
 import { embeddedFile } from '../../platform/embedded.js';
 import { setImmediate } from '../../platform/timers.js';
+import { trySystem } from '../../platform/try-system.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { FrameInput } from './frame-sink.js';
 import { READY, type SaveAnswer } from './frames.js';
@@ -160,9 +162,5 @@ export function onLines(stream: Readable, told: (line: string) => void): void {
 
 /** @returns undefined if the line is not JSON */
 export function parseAnswer(line: string): SaveAnswer | undefined {
-  try {
-    return JSON.parse(line) as SaveAnswer;
-  } catch {
-    return undefined;
-  }
+  return trySystem(() => JSON.parse(line) as SaveAnswer, SyntaxError);
 }

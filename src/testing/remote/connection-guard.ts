@@ -68,7 +68,7 @@ class ConnectionGuard implements ConnectHook {
   private current = this.run;
   readonly earlier = new EarlierServers(this.run);
   /** The values that respd has overwritten, which an import may have read. */
-  private readonly replaced: Variables[] = [];
+  private replaced: Variables | undefined = undefined;
   private readonly warned = new Set<string>();
 
   constructor() {
@@ -82,7 +82,7 @@ class ConnectionGuard implements ConnectHook {
 
   adopt(descriptor: Descriptor): void {
     const { REDIS_PORT, REDIS_URL } = process.env;
-    if (this.replaced.length === 0) this.replaced.push({ REDIS_PORT, REDIS_URL });
+    this.replaced ??= { REDIS_PORT, REDIS_URL };
     this.run ??= descriptor;
     this.current = descriptor;
     markSetupPorts(descriptor);
@@ -115,8 +115,7 @@ class ConnectionGuard implements ConnectHook {
   }
 
   private isForeign(address: HostAndPort): boolean {
-    if (!isRedisAddress(address, [process.env, ...this.replaced]) || isListed(address))
-      return false;
+    if (!isRedisAddress(address, this.replaced) || isListed(address)) return false;
     if (isLocalHost(address.host)) return !isOwnPort(address.port);
     // The setup's server may be bound to another address.
     const own = this.server && addressOf(this.server.url);

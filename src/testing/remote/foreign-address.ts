@@ -14,11 +14,10 @@ const IN_GLOBAL_SETUP =
 
 export const TOO_EARLY = `The connection was opened before respd's setup had run. List that setup first. ${IN_GLOBAL_SETUP}`;
 
-export function isRedisAddress(address: HostAndPort, environments: readonly Variables[]): boolean {
-  return (
-    address.port === DEFAULT_PORT ||
-    environments.some((env) => variableOf(address, env) !== undefined)
-  );
+/** @param replaced further variables to search */
+export function isRedisAddress(address: HostAndPort, replaced: Variables = {}): boolean {
+  const name = variableOf(address, process.env) ?? variableOf(address, replaced);
+  return address.port === DEFAULT_PORT || name !== undefined;
 }
 
 /** Whether RESPD_OTHER_SERVERS has the address, or the name of a variable that holds it or its port. */
@@ -29,7 +28,7 @@ export function isListed(address: HostAndPort): boolean {
     if (Number(text) === address.port) return true;
     // A bare IPv6 address ends with its port too.
     if (text === `${address.host}:${address.port}`) return true;
-    return namesAddress(REDIS_URL.test(text) ? text : `redis://${text}`, address);
+    return variableOf(address, { text: REDIS_URL.test(text) ? text : `redis://${text}` });
   });
 }
 
@@ -45,7 +44,8 @@ function variableOf(address: HostAndPort, env: Variables): string | undefined {
   return Object.keys(env).find((name) => {
     const value = String(env[name]);
     if (name === 'REDIS_PORT') return Number(value) === address.port;
-    return REDIS_URL.test(value) && !name.startsWith('RESPD_') && namesAddress(value, address);
+    const urls = name.startsWith('RESPD_') ? [] : value.split(/[\s,;]+(?=\w+:\/\/)/);
+    return urls.some((url) => REDIS_URL.test(url) && namesAddress(url, address));
   });
 }
 

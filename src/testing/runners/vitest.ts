@@ -39,6 +39,7 @@ interface Project {
 const NODE_POOLS: readonly unknown[] = ['forks', 'threads', 'vmForks', 'vmThreads'];
 
 export async function setup(project: Project): Promise<() => Promise<void>> {
+  if (!project.isRootProject) throw new Error('respd/vitest needs vitest 4 or later.');
   const { config, vitest } = project;
   const server = new GlobalServer(config.provide?.respd, false);
   const served = project.isRootProject() ? vitest.projects : [project];
