@@ -62,7 +62,7 @@ export async function startServer(
   const isSkipped = isStored && (dataFileRuns ?? (saves ? 'once' : 'always')) === 'once';
   const seedAlone = async () => {
     const copy = await copyOf(temporaryOptions(start), commands);
-    if (saves) recordSeed(folder.path, options.dataFile);
+    if (saves) recordSeed(folder.path, options);
     return copy;
   };
   // A mistake in the seed must not leave a directory that counts as seeded.
@@ -74,7 +74,7 @@ export async function startServer(
     expectLoadedFiles(server, start);
     server.begin();
     await seed([server], commands, isSkipped ? isUnsaved : undefined);
-    if (saves && !isSkipped) recordSeed(folder.path, options.dataFile);
+    if (saves && !isSkipped) recordSeed(folder.path, options);
     const { clock, config } = server.core;
     const isCopied = copiesAtStart && commands.isGiven && !(saves && isStored);
     if (isCopied || config.values[KEEPS_LOADED_DATA]) server.keepAsInitialData();
@@ -84,8 +84,7 @@ export async function startServer(
     } else if (commands.isGiven) server.initialData = lazily(seedAlone);
     if (!context.writesLog) {
       warn(server.core.loading.warning, { code: 'RESPD_CHECK_DATA' });
-      if (saves && isSkipped)
-        warn(seedWarning(folder.path, options.dataFile), { code: 'RESPD_NOT_SEEDED' });
+      if (saves && isSkipped) warn(seedWarning(folder.path, options), { code: 'RESPD_NOT_SEEDED' });
     }
     return server;
   } catch (error) {
@@ -106,7 +105,7 @@ function expectUseOfDir(options: CreateServerOptions, folder: DataFolder): void 
   folder.expectNoOtherData(false);
   throw new ConfigError('CONFLICT', `there is no ${folder.rdbPath}, and nothing would be saved`, {
     directive: 'dir',
-    hint: 'Add appendonly: true to keep the data there, or appendonly: false to save nothing.',
+    hint: 'Add appendonly: true to keep the data there, or appendonly: false to write only on SAVE.',
   });
 }
 

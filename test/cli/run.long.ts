@@ -41,7 +41,7 @@ test('only a new folder is seeded, and RESET returns to the file', async () => {
 test('a changed data file causes a warning until RESET applies it', async () => {
   const cwd = opened.folder();
   const options = '--dir d --data-file seed';
-  const warned = /^respd: seed has changed .* RESPD RESET\n.*\n1\n/;
+  const warned = /^respd: .* seed has changed .* RESPD RESET\n.*\n1\n/;
   writeFileSync(join(cwd, 'seed'), 'SET a 1');
   const app = await startApp(cwd, ...options.split(' '));
   writeFileSync(join(cwd, 'seed'), 'SET a 2');

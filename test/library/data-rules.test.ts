@@ -48,7 +48,9 @@ function seedFile(text = 'RPUSH list a b\nCONFIG SET hz 7'): string {
 
 async function fixture(options: object = { save: '3600 1' }): Promise<string> {
   const dir = opened.folder();
-  await (await createServer({ dir, ...options, data: { list: ['stored'] } })).close();
+  const server = await createServer({ dir, ...options });
+  server.call('RPUSH', 'list', 'stored');
+  await server.close();
   return dir;
 }
 

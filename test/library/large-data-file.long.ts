@@ -47,7 +47,7 @@ test.each([
   expect(new Set(items.map(({ bytes }) => String(bytes)))).toEqual(new Set([VALUE]));
   // As respd 0.8.0 has recorded it.
   const dir = opened.folder();
-  recordSeed(dir, dataFile);
+  recordSeed(dir, { dataFile });
   expect(JSON.parse(readFileSync(join(dir, 'respd-seed.json'), 'utf8')).digest).toBe(
     'fd880693fba36e8a2974a3ba103fe3cbfe92ec428988f1e4998568fc16170bd1',
   );

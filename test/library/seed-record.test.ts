@@ -11,9 +11,9 @@ function seededThenEdited(text: string) {
   const dir = opened.folder();
   const file = join(dir, 'seed');
   writeFileSync(file, 'RPUSH a b "\\xff"');
-  recordSeed(dir, file);
+  recordSeed(dir, { dataFile: file });
   writeFileSync(file, text);
-  return { dir, warns: () => seedWarning(dir, file) !== undefined };
+  return { dir, warns: () => seedWarning(dir, { dataFile: file }) !== undefined };
 }
 
 test.each([
@@ -26,8 +26,15 @@ test.each([
   expect(seededThenEdited(text).warns()).toBe(warns);
 });
 
+test('an edit of the option data causes a warning too', () => {
+  const dir = opened.folder();
+  recordSeed(dir, { data: { tags: new Set(['a']) } });
+  expect(seedWarning(dir, { data: { tags: new Set(['a']) } })).toBeUndefined();
+  expect(seedWarning(dir, { data: { tags: new Set(['b']) } })).toContain('option data has changed');
+});
+
 test('a file without a record causes one warning', () => {
   const { dir, warns } = seededThenEdited('SET a 1');
-  recordSeed(dir, undefined);
+  recordSeed(dir, {});
   expect([warns(), warns()]).toEqual([true, false]);
 });

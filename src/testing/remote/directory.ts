@@ -11,7 +11,13 @@ import { performance } from 'node:perf_hooks';
 import { URL } from 'node:url';
 import { nodeDisk } from '../../formats/disk.js';
 import { FORM_DEFAULTS, withDefaults } from '../../library/form-defaults.js';
-import { expect, fingerprintOf, givenOptions, writerOf } from '../../library/own-options.js';
+import {
+  expect,
+  fingerprintOf,
+  givenOptions,
+  hasData,
+  writerOf,
+} from '../../library/own-options.js';
 import { processExists } from '../../platform/processes.js';
 import { setTimeout } from '../../platform/timers.js';
 import { ControlConnection } from './connection.js';
@@ -75,9 +81,9 @@ export async function joinDirectory(
       `The server of ${dir} is already running with other options. To apply the new options, end all commands and programs that use it.`,
     );
   for (const warning of file.warnings) warn(warning);
-  if (given.dataFile !== undefined && dataFileRuns !== 'always' && writerOf(options)) {
+  if (hasData(given) && dataFileRuns !== 'always' && writerOf(options)) {
     const { seedWarning } = await import('../../library/seed-record.js');
-    const warning = seedWarning(dir, given.dataFile);
+    const warning = seedWarning(dir, given);
     if (warning !== undefined) warn(warning);
   }
   const { link } = connection;
