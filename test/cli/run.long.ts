@@ -94,7 +94,7 @@ test('each private server has its own fixture', async () => {
     expect(await increment()).toEqual([2, 2]);
     await redis.quit();
   }
-  expect(readdirSync(join(cwd, 'd'))).toEqual(['dump.rdb']);
+  expect(readdirSync(join(cwd, 'd'))).toEqual(['dump.rdb', 'respd-seed.json']);
 });
 
 test('with --redis-server, a command that starts redis-server gets respd', async () => {

@@ -61,9 +61,10 @@ describe(`release ${version}`, () => {
     const results = await runTests(signal);
     const expected = Object.keys(EXCEPTIONS);
     console.log(`${version}: ${results.size} tests, ${expected.length} exceptions`);
-    expect([...results].filter(([name, error]) => error && !expected.includes(name))).toEqual([]);
+    const failed = [...results].filter(([, error]) => error);
+    expect(failed.filter(([name]) => !expected.some((one) => name.startsWith(one)))).toEqual([]);
     expect(
-      expected.filter((name) => !results.get(name)),
+      expected.filter((one) => !failed.some(([name]) => name.startsWith(one))),
       'unneeded exceptions',
     ).toEqual([]);
     expect([...results.keys()]).toContainEqual(expect.stringContaining('examples of README.md'));

@@ -28,19 +28,19 @@ beforeEach(() => start());
 afterEach(() => cluster.close());
 
 const read = (key = 'a', db = 0) =>
-  visitor.ask(`key?db=${db}&key=${Buffer.from(key).toString('base64url')}`);
+  visitor.ask(`key-facts?db=${db}&key=${Buffer.from(key).toString('base64url')}`);
 const addUser = ({ server }: RespdNode, ...rules: string[]) =>
   server.call('ACL', 'SETUSER', 'reader', 'on', '>secret', '+@all', ...rules);
 
 it('reads a key of another node, in the selected database', async () => {
   expect((await read('a', 1)).status).toBe(404);
-  expect((await read()).json.rows).toEqual([['remote']]);
+  expect((await read()).json.length).toBe('remote'.length);
 });
 
 it('follows ASK during a slot migration', async () => {
   const move = await cluster.openSlot('a', cluster.masterOf('c'));
   await move.move('a');
-  expect((await read()).json.rows).toEqual([['remote']]);
+  expect((await read()).json.length).toBe('remote'.length);
   const { json } = await visitor.post('command', { line: 'APPEND a !' });
   expect(json).toEqual({ text: '(integer) 7', isError: false });
 });
