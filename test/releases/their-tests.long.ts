@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { cpSync, existsSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { EXCEPTIONS, NOT_INTERFACES } from './exceptions.js';
+import { EXCEPTIONS, NOT_RUN } from './exceptions.js';
 import { checkout, RELEASES } from './releases.js';
 
 const TIMEOUT_MS = 30 * 60_000;
@@ -26,7 +26,7 @@ describe(`release ${version}`, () => {
     const manifest = JSON.parse(readFileSync('package.json', 'utf8'));
     writeFileSync(path('package.json'), JSON.stringify({ ...manifest, scripts: {} }));
     symlinkSync(resolve(LIBRARIES), path(LIBRARIES));
-    for (const name of NOT_INTERFACES) writeFileSync(path('test/package', `${name}.ts`), '');
+    for (const name of NOT_RUN) writeFileSync(path('test/package', `${name}.ts`), '');
   }
 
   /** @returns the error of each test that has run, or '' if it has passed */
