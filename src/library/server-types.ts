@@ -41,8 +41,8 @@ export interface RespdServer extends AsyncDisposable {
   advance(ms: number, options: AdvanceOptions | undefined): void;
   /**
    * Prepares for the next test: ends all faults and outages, takes back the jumps of the default clock, and
-   * deletes all keys and functions. If the options have `data` or `dataFile`, it restores that data.
-   * With `test-reset-keeps-loaded-data`, it returns to the files that the server has loaded, plus that data.
+   * returns to the keys and functions of `data` and `dataFile`, or to none. A server that does not save, or has
+   * `test-reset-keeps-loaded-data`, also restores what it has loaded from files.
    */
   reset(): Promise<void>;
   /** Serves a Duplex stream, such as one end of an in-memory pair, as a client connection. */
