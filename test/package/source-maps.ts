@@ -71,6 +71,8 @@ describe('source maps', () => {
       const map = new SourceMap(JSON.parse(readFileSync(file, 'utf8')));
       const lines = readFileSync(file.replace(/\.map$/, ''), 'utf8').split('\n');
       for (const [line, text] of lines.entries()) {
+        // The bundler's helper for `using` has no source.
+        if (/"(using declarations can|Object is not disposable)/.test(text)) continue;
         for (const { index, 1: type } of text.matchAll(/\bnew (?:\w+\$)?(\w*Error)\(/g)) {
           const entry = map.findEntry(line, index) as SourceMapping;
           const source = sourceLine(join('dist', entry.originalSource), entry.originalLine + 1);

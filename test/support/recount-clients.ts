@@ -97,9 +97,7 @@ function clientBytes(client: Client, server: Server): number {
     for (const { name } of fields) bytes += NAME_BYTES + name.length;
   }
   const { watches } = server as unknown as ServerInside;
-  const watched = watches.byClient.get(client);
-  for (const name of watched?.keys() ?? [])
-    bytes += WATCH_BYTES + name.length + watched!.get(name)!.key.length;
+  for (const name of watches.byClient.get(client)?.keys() ?? []) bytes += WATCH_BYTES + name.length;
   return bytes;
 }
 
