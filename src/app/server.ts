@@ -304,7 +304,7 @@ export class Server implements ServerApi {
       await cluster?.lock.acquire();
       await locks.acquire();
       cluster?.restore();
-      this.replication.membership.open();
+      this.replication.groupDirective.open();
       await network.open();
       await cluster?.listen();
       locks.listening();

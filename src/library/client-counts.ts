@@ -12,9 +12,7 @@ export function countClients(
   const having = (flag: number) => all.filter(({ flags }) => (flags & flag) !== 0).length;
   const delayed = all.filter((one) => one.blockedBy === undefined && held.has(one));
   // A member of a synchronous group is blocked while it waits to be admitted.
-  const joining = all.filter(
-    (one) => one.blockedBy && replication.member?.leadership?.isMember(one),
-  );
+  const joining = all.filter((one) => one.blockedBy && replication.member?.asMaster?.isMember(one));
   return {
     connected: clients.count - having(ClientFlag.Master | ClientFlag.Replica),
     blocked: clients.blockedCount + delayed.length - joining.length,

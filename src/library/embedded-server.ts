@@ -164,7 +164,7 @@ export class EmbeddedServer implements RespdServer {
    * other members, so an outage or a partition first lets their writes arrive.
    */
   get leadsGroup(): boolean {
-    return this.state === 'running' && this.core.replication.member?.leadership !== undefined;
+    return this.state === 'running' && this.core.replication.member?.asMaster !== undefined;
   }
 
   /** The connections accepted so far. Neither a restart nor CONFIG RESETSTAT lowers it. */

@@ -40,8 +40,8 @@ import type { Scripting } from '../server/scripting/scripting.js';
 import type { Stats } from '../server/stats.js';
 import { ReplicationCounters } from './counters.js';
 import { Failover } from './failover.js';
+import { GroupDirective } from './group/group-directive.js';
 import type { Member } from './group/member.js';
-import { Membership } from './group/membership.js';
 import { History } from './history.js';
 import { AckWaits } from './master/ack-waits.js';
 import { ReplicationCron } from './master/cron.js';
@@ -123,7 +123,7 @@ export class Replication implements ReplicationApi, ServerPart {
   readonly guard: DataGuard;
   readonly failover: Failover;
   readonly link: MasterLink;
-  readonly membership: Membership;
+  readonly groupDirective: GroupDirective;
   readonly counters = new ReplicationCounters();
   private hasBegun = false;
 
@@ -182,7 +182,7 @@ export class Replication implements ReplicationApi, ServerPart {
       () => this.counters.recentFullSyncs.record('received', parts.clock.monotonicNow()),
       this.failover,
     );
-    this.membership = this.makeMembership();
+    this.groupDirective = this.makeGroupDirective();
     const { replicaof } = config.values;
     if (replicaof !== null) this.startAsReplica(replicaof);
   }
@@ -199,7 +199,7 @@ export class Replication implements ReplicationApi, ServerPart {
   /** Called when the data set has been loaded. */
   begin(): void {
     this.hasBegun = true;
-    this.membership.begin();
+    this.groupDirective.begin();
     if (this.isPassive) this.link.cron();
     else this.lostData.begin(this.hasKeys);
   }
@@ -221,13 +221,13 @@ export class Replication implements ReplicationApi, ServerPart {
     });
   }
 
-  private makeMembership(): Membership {
+  private makeGroupDirective(): GroupDirective {
     const { applier, failover, history, link, parts, replicas, restart, role, stream } = this;
     applier.onPositionLost = () => this.member?.lostPosition();
     const { counters } = this;
     const own = { applier, counters, failover, history, link, replicas, restart, role, stream };
     const roles = { lead: () => this.lead(), promote: () => this.promote() };
-    return new Membership({ ...parts, ...own, ...roles }, parts.disk);
+    return new GroupDirective({ ...parts, ...own, ...roles }, parts.disk);
   }
 
   private makePace(): WriterPace {
@@ -254,7 +254,7 @@ export class Replication implements ReplicationApi, ServerPart {
       pauses,
       replicas: this.replicas,
       isReplica: () => this.isReplica,
-      mayLead: ({ client }) => this.member?.leadership?.isMember(client) ?? true,
+      mayLead: ({ client }) => this.member?.asMaster?.isMember(client) ?? true,
       follow: (master) => this.follow(master, 'other'),
       lead: () => this.lead(),
     });
@@ -273,7 +273,7 @@ export class Replication implements ReplicationApi, ServerPart {
       },
       forgetFullSync: (replica) => this.fullSyncs.forget(replica),
       refusal: (client) => this.whyNoReplicas(client),
-      onAcknowledged: (client, offset) => this.member?.leadership?.acknowledge(client, offset),
+      onAcknowledged: (client, offset) => this.member?.asMaster?.acknowledge(client, offset),
       delaysPackets: () => config.values['repl-disable-tcp-nodelay'],
       isStreamPaused: () => pauses.isPaused('replicas'),
       onChanged: () => this.replicationCron.checkEnough(),
@@ -337,7 +337,7 @@ export class Replication implements ReplicationApi, ServerPart {
   /** Called when a client's connection has closed. */
   forget(client: Client): void {
     if ((client.flags & ClientFlag.Replica) !== 0) this.replicas.forget(client);
-    this.member?.leadership?.forget(client);
+    this.member?.asMaster?.forget(client);
   }
 
   tellReplicas(request: Args): void {
@@ -358,7 +358,7 @@ export class Replication implements ReplicationApi, ServerPart {
 
   /** Defined for a member of a synchronous group. */
   get member(): Member | undefined {
-    return this.membership.member;
+    return this.groupDirective.member;
   }
 
   joinGroup(client: ClientApi, text: string): void {
@@ -392,13 +392,13 @@ export class Replication implements ReplicationApi, ServerPart {
     cron.every(0, () => this.guard.sample());
     cron.every(0, () => this.link.cron());
     cron.every(0, () => this.failover.check());
-    cron.every(0, () => this.member?.leadership?.cron());
-    cron.every(1000, () => this.member?.leadership?.keepAlive());
+    cron.every(0, () => this.member?.asMaster?.cron());
+    cron.every(1000, () => this.member?.asMaster?.keepAlive());
   }
 
   /** Called at shutdown. */
   stop(): void {
-    this.membership.stop();
+    this.groupDirective.stop();
     this.applier.disconnect();
     this.link.leave();
   }
@@ -489,7 +489,7 @@ export class Replication implements ReplicationApi, ServerPart {
 
   applyConfig(config: Config): void {
     this.role.applyConfig(config);
-    this.membership.applyConfig(config);
+    this.groupDirective.applyConfig(config);
     config.follow(['repl-backlog-size'], (values) => {
       this.backlog.limitBytes = values['repl-backlog-size'];
     });

@@ -124,7 +124,7 @@ function isRoute<Table extends object>(table: Table, name: string): name is stri
 
 /** A command that waited for the group would delay the session's other requests, and then end it. */
 function expectService({ replication }: Server): void {
-  if (replication.member?.leadership?.serves === false)
+  if (replication.member?.asMaster?.serves === false)
     throw new HttpError(503, 'The synchronous group does not serve. The overview says why.');
 }
 

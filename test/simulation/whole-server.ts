@@ -92,7 +92,7 @@ export class WholeServer {
       // If the power has failed during the shutdown, its remaining steps fail on the closed files.
       return host.isUp ? stopped : stopped.catch(() => {});
     };
-    server.replication.membership.open();
+    server.replication.groupDirective.open();
     this.onMade();
     network.listen(host, SERVER_PORT, (socket) => server.attach(socket, peerOf(socket)));
     const { cluster } = server;

@@ -102,7 +102,7 @@ function makeGateParts(server: WiredServer): GateParts {
       return server.replication.role;
     },
     get group() {
-      return server.replication.member?.leadership?.commands;
+      return server.replication.member?.asMaster?.commands;
     },
     get scripts() {
       return server.scripting;

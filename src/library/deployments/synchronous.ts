@@ -34,7 +34,7 @@ export function whyGroupIsUnsettled(master: Member, nodes: readonly Member[]): s
   if (member === undefined) return undefined;
   if (member.waitReason !== undefined)
     return `the synchronous group does not serve. ${member.waitReason}`;
-  const { seats } = member.leadership!.leader;
+  const { seats } = member.asMaster!.rules;
   const acknowledges = ({ core }: Member) =>
     seats.some(
       ({ acknowledged, report }) => report.runId === core.runId && acknowledged !== undefined,

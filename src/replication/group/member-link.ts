@@ -4,8 +4,8 @@ import type { Clock } from '../../server/api/clock.js';
 import type { MasterAddress } from '../../server/api/replication/replication.js';
 import type { Client } from '../../server/clients/client.js';
 import type { Replicas } from '../master/replicas.js';
-import type { Link } from './state/leader.js';
 import { type Answer, formatAnswer } from './state/messages.js';
+import type { Link } from './state/term-rules.js';
 
 /** A member is heard every second, so this is two missed messages. */
 const SILENT_MS = 2500;

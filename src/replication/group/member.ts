@@ -3,7 +3,7 @@
  * `synchronous-group`. docs/group-design.md has the rules.
  *
  *     as a replica    joins its master before PSYNC (handshake-steps.ts), and acknowledges after each turn
- *     as the master   seeks a term, and holds output until another member has it (leadership.ts)
+ *     as the master   seeks a term, and holds output until another member has it (master-role.ts)
  */
 import type { GroupRecord } from '../../formats/group-record.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -13,7 +13,7 @@ import type { GroupSeat } from '../../server/config/types/group.js';
 import type { GroupStep } from '../replica/handshake.js';
 import { type GroupFile, GroupFileError } from './group-file.js';
 import { Fetch, Join, type Step } from './handshake-steps.js';
-import { Leadership } from './leadership.js';
+import { MasterRole } from './master-role.js';
 import type { MemberParts } from './parts.js';
 import { type JoinRequest, parseFetch, parseJoin } from './state/messages.js';
 import { OwnState } from './state/own-state.js';
@@ -29,7 +29,7 @@ const MEANT_OFF =
 export class Member {
   readonly own: OwnState;
   /** Set while the server reports the role `master`. */
-  leadership: Leadership | undefined = undefined;
+  asMaster: MasterRole | undefined = undefined;
   /** Why the last promise could not be saved. */
   fileError: string | undefined = undefined;
   /** The group's part in the latest handshake with a master, or with the source of a fetch. */
@@ -109,13 +109,13 @@ export class Member {
 
   /** The server has become the master. */
   lead(): void {
-    this.leadership = new Leadership(this.parts, this.group, this.own, () => this.fileError);
+    this.asMaster = new MasterRole(this.parts, this.group, this.own, () => this.fileError);
   }
 
   /** The server is about to become a replica, or to leave the group. */
   resign(keepsServing = false): void {
-    this.leadership?.stop(keepsServing);
-    this.leadership = undefined;
+    this.asMaster?.stop(keepsServing);
+    this.asMaster = undefined;
   }
 
   // ---- requests of other members
@@ -125,7 +125,7 @@ export class Member {
     const request = parseJoin(text);
     const refusal = request === undefined ? MALFORMED : this.take(client, request);
     if (refusal === undefined) return;
-    this.leadership?.noteRefusal(client, refusal);
+    this.asMaster?.noteRefusal(client, refusal);
     throw new ReplyError(`GROUP ${refusal}`);
   }
 
@@ -133,11 +133,11 @@ export class Member {
     const { call, config, lead, log } = this.parts;
     if (!call.canBlock) return 'A join cannot be part of a transaction.';
     const isFailover = request.isFailover && request.name === this.group.name;
-    if (isFailover && this.leadership === undefined && this.isSettled) {
+    if (isFailover && this.asMaster === undefined && this.isSettled) {
       lead();
       log.notice(`MASTER MODE enabled (failover request from seat ${request.seat})`);
     }
-    if (this.leadership !== undefined) return this.leadership.join(client, request);
+    if (this.asMaster !== undefined) return this.asMaster.join(client, request);
     const { host, port } = config.values.replicaof!;
     return `It is a replica of ${host}:${port}. A member must follow the master directly.`;
   }
@@ -159,18 +159,18 @@ export class Member {
 
   /** The error for a PSYNC that is no fetch. Rule 1: a master without a term has no stream yet. */
   syncRefusal(client: Client): ReplyError | undefined {
-    const { leadership } = this;
-    if (leadership === undefined || leadership.held !== undefined) return undefined;
-    const isAlone = this.own.isBlank && leadership.leader.seats.length === 0;
-    leadership.noteRefusal(client, isAlone ? `${NOT_A_MEMBER} ${MEANT_OFF}` : NOT_A_MEMBER);
+    const { asMaster } = this;
+    if (asMaster === undefined || asMaster.held !== undefined) return undefined;
+    const isAlone = this.own.isBlank && asMaster.rules.seats.length === 0;
+    asMaster.noteRefusal(client, isAlone ? `${NOT_A_MEMBER} ${MEANT_OFF}` : NOT_A_MEMBER);
     return new ReplyError("NOMASTERLINK Can't SYNC while the synchronous group has no term");
   }
 
   /** Whether clients wait for this replica's full sync, so that it must not be delayed. */
   isAwaited(client: Client): boolean {
-    const { leadership } = this;
+    const { asMaster } = this;
     if (this.fetchers.has(client)) return true;
-    return leadership?.isMember(client) === true && !leadership.commands.isServing;
+    return asMaster?.isMember(client) === true && !asMaster.commands.isServing;
   }
 
   // ---- the link to the master, or to the source of a fetch
@@ -179,7 +179,7 @@ export class Member {
   beginHandshake(): GroupStep {
     const { group, own } = this;
     const { failover, link, log, runId } = this.parts;
-    const source = this.leadership?.leader.source;
+    const source = this.asMaster?.rules.source;
     const wasAdmitted = this.step?.goal !== undefined;
     own.advance();
     this.step =
@@ -211,19 +211,19 @@ export class Member {
 
   /** The data has diverged, or is being replaced. That counts as a restart. */
   lostPosition(): void {
-    const { leadership } = this;
+    const { asMaster } = this;
     const { link } = this.parts;
     this.foreign = undefined;
     this.own.lose();
     // A load that was about to start may outlive its link.
-    if (leadership?.held !== undefined) leadership.leader.endTerm('The data has been replaced.');
+    if (asMaster?.held !== undefined) asMaster.rules.endTerm('The data has been replaced.');
     if (link.state === 'handshake') link.drop();
   }
 
   /** Why it does not serve, or what its master says that it waits for. */
   get waitReason(): string | undefined {
-    const { leadership, step } = this;
-    if (leadership !== undefined) return leadership.serves ? undefined : leadership.reason;
+    const { asMaster, step } = this;
+    if (asMaster !== undefined) return asMaster.serves ? undefined : asMaster.reason;
     return step instanceof Join && this.parts.link.state === 'handshake' ? step.reason : undefined;
   }
 
@@ -232,7 +232,7 @@ export class Member {
   /** Called before the AOF is written, which records the position. */
   endTurn(): void {
     this.own.advance();
-    this.leadership?.endTurn(this.isSettled);
+    this.asMaster?.endTurn(this.isSettled);
   }
 
   /**
@@ -242,7 +242,7 @@ export class Member {
   acknowledge(heldFrom: number): void {
     const { own } = this;
     const { applier, config, history, persistence } = this.parts;
-    if (this.leadership !== undefined || !own.isIntact || own.goal !== undefined) return;
+    if (this.asMaster !== undefined || !own.isIntact || own.goal !== undefined) return;
     if (applier.ackLimit === history.offset) return;
     const { appendfsync, appendonly } = config.values;
     const isOnDisk = heldFrom === NONE_HELD && persistence.appendOnly.file.state === 'on';

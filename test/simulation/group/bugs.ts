@@ -1,5 +1,5 @@
 /** Planted bugs that the simulation must detect. Each breaks one rule of docs/group-design.md. */
-import type { Leadership } from '../../../src/replication/group/leadership.js';
+import type { MasterRole } from '../../../src/replication/group/master-role.js';
 import type { Member } from '../../../src/replication/group/member.js';
 import { encodeRequest } from '../../../src/resp/encode-request.js';
 import { NONE_HELD } from '../../../src/server/clients/turn.js';
@@ -10,13 +10,13 @@ function inMember(patch: (member: Member, machine: Machine) => void): Bug<Machin
   return (machine) => machine.eachMember((member) => patch(member, machine));
 }
 
-function eachLeadership(member: Member, patch: (leadership: Leadership) => void): void {
-  if (member.leadership !== undefined) patch(member.leadership);
-  after(member, 'lead', () => patch(member.leadership!));
+function eachMasterRole(member: Member, patch: (asMaster: MasterRole) => void): void {
+  if (member.asMaster !== undefined) patch(member.asMaster);
+  after(member, 'lead', () => patch(member.asMaster!));
 }
 
-function inMaster(patch: (leadership: Leadership, machine: Machine) => void): Bug<Machine> {
-  return inMember((member, machine) => eachLeadership(member, (each) => patch(each, machine)));
+function inMaster(patch: (asMaster: MasterRole, machine: Machine) => void): Bug<Machine> {
+  return inMember((member, machine) => eachMasterRole(member, (each) => patch(each, machine)));
 }
 
 export const groupBugs: Readonly<Record<string, Bug<Machine>>> = {
@@ -40,21 +40,21 @@ export const groupBugs: Readonly<Record<string, Bug<Machine>>> = {
       own.promise = Math.min(own.promise, position.term);
       return admit(position);
     });
-    eachLeadership(member, ({ leader }) =>
-      around(leader, 'join', (join, link, report) =>
-        join(link, { ...report, promise: Math.min(report.promise, leader.term || Infinity) }),
+    eachMasterRole(member, ({ rules }) =>
+      around(rules, 'join', (join, link, report) =>
+        join(link, { ...report, promise: Math.min(report.promise, rules.term || Infinity) }),
       ),
     );
   }),
 
-  beginBeforeAnswers: inMaster(({ leader }) =>
-    around(leader, 'hasAccepted', (_, { offered }, term) => offered === term),
+  beginBeforeAnswers: inMaster(({ rules }) =>
+    around(rules, 'hasAccepted', (_, { offered }, term) => offered === term),
   ),
 
   /** A member with a later term and a lower offset does not count as ahead. */
-  offsetsAlone: inMaster(({ leader }) =>
-    around(leader, 'join', (join, link, report) => {
-      const [own, other] = [leader.own.position, report.position];
+  offsetsAlone: inMaster(({ rules }) =>
+    around(rules, 'join', (join, link, report) => {
+      const [own, other] = [rules.own.position, report.position];
       const isHidden = own && other && other.term > own.term && other.offset <= own.offset;
       return join(link, isHidden ? { ...report, position: { ...other, term: own.term } } : report);
     }),
@@ -64,17 +64,17 @@ export const groupBugs: Readonly<Record<string, Bug<Machine>>> = {
     after(own, 'admit', (goal) => (own.term = goal?.position.term ?? own.term)),
   ),
 
-  pingWithoutTerm: inMaster((leadership, { server }) =>
-    after(leadership, 'keepAlive', () => {
+  pingWithoutTerm: inMaster((asMaster, { server }) =>
+    after(asMaster, 'keepAlive', () => {
       const ping = encodeRequest('ping');
-      const { source, term } = leadership.leader;
+      const { source, term } = asMaster.rules;
       if (term === 0 && source === undefined) server.replication.stream.raw(ping, 0, ping.length);
     }),
   ),
 
-  readWithoutPing: inMaster((leadership) =>
-    after(leadership, 'beginTerm', () => {
-      const held = leadership.held!;
+  readWithoutPing: inMaster((asMaster) =>
+    after(asMaster, 'beginTerm', () => {
+      const held = asMaster.held!;
       held.markCommand = (client) => held.mark(client);
     }),
   ),
@@ -90,19 +90,19 @@ export const groupBugs: Readonly<Record<string, Bug<Machine>>> = {
   }),
 
   /** Rule 3: a blank member gets an offer that was made before it joined. */
-  earlierOffer: inMaster(({ leader }) =>
-    after(leader, 'join', () => {
-      for (const seat of leader.seats)
+  earlierOffer: inMaster(({ rules }) =>
+    after(rules, 'join', () => {
+      for (const seat of rules.seats)
         if (seat.report.promise === 0) Object.assign(seat, { joinedAfter: 0 });
     }),
   ),
 
   /** Rule 7 */
-  blankAdmittedAtOnce: inMaster(({ leader }) => around(leader, 'needsProof', () => false)),
+  blankAdmittedAtOnce: inMaster(({ rules }) => around(rules, 'needsProof', () => false)),
 
   /** Rule 7: a master whose other members are all blank keeps its term. */
-  waitsForNobody: inMaster(({ leader }) =>
-    around(leader, 'endTerm', (end, why) => why.startsWith('All other') || end(why)),
+  waitsForNobody: inMaster(({ rules }) =>
+    around(rules, 'endTerm', (end, why) => why.startsWith('All other') || end(why)),
   ),
 
   /** With `appendfsync always`, a replica acknowledges before it writes its AOF. */
@@ -114,12 +114,12 @@ export const groupBugs: Readonly<Record<string, Bug<Machine>>> = {
     });
   }),
 
-  messagesNotHeld: inMaster((leadership, { server }) =>
-    after(leadership, 'beginTerm', () => (server.execution.pushes.beforePush = undefined)),
+  messagesNotHeld: inMaster((asMaster, { server }) =>
+    after(asMaster, 'beginTerm', () => (server.execution.pushes.beforePush = undefined)),
   ),
 
   /** The master at zero without keys begins a term, although a member has keys. */
-  emptyMasterWins: inMaster(({ leader }) =>
-    around(leader, 'join', (join, link, report) => join(link, { ...report, hasKeys: false })),
+  emptyMasterWins: inMaster(({ rules }) =>
+    around(rules, 'join', (join, link, report) => join(link, { ...report, hasKeys: false })),
   ),
 };

@@ -99,7 +99,7 @@ export class GroupChecks {
 
   private noteStep(machine: Machine, step: Step): void {
     const { host, server } = machine;
-    const { group, leadership, own } = server.replication.member ?? {};
+    const { group, asMaster, own } = server.replication.member ?? {};
     if (step === 'fetch') this.count('fetches');
     if (step === 'fetch' || step === 'begin') this.idle.delete(machine);
     // The first term admits only blank members.
@@ -113,7 +113,7 @@ export class GroupChecks {
     this.masters.set(term, host.name);
     this.count('terms');
     const hasIntactPair =
-      machine.isIntact && leadership!.leader.seats.some(({ report }) => report.isIntact);
+      machine.isIntact && asMaster!.rules.seats.some(({ report }) => report.isIntact);
     if (group!.size === 3 && !hasIntactPair) this.count('termsOfAll');
   }
 
@@ -123,8 +123,8 @@ export class GroupChecks {
     if (member.own.isBlank) this.blank.add(machine);
     else this.blank.delete(machine);
     this.checkPosition(machine, member.own.position);
-    const { leader } = member.leadership ?? {};
-    if (leader?.term === 0 && leader.source === undefined) this.checkIdle(machine);
+    const { rules } = member.asMaster ?? {};
+    if (rules?.term === 0 && rules.source === undefined) this.checkIdle(machine);
     else this.idle.delete(machine);
   }
 

@@ -43,7 +43,7 @@ export class Machine extends WholeServer {
   }
 
   get isServing(): boolean {
-    return this.member?.leadership?.commands.isServing === true;
+    return this.member?.asMaster?.commands.isServing === true;
   }
 
   /**
@@ -60,9 +60,9 @@ export class Machine extends WholeServer {
 
   /** Calls `patch` with the member of the current process, and with each that CONFIG SET makes. */
   eachMember(patch: (member: Member) => void): void {
-    const { membership } = this.server.replication;
-    if (membership.member !== undefined) patch(membership.member);
-    after(membership, 'makeMember', patch);
+    const { groupDirective } = this.server.replication;
+    if (groupDirective.member !== undefined) patch(groupDirective.member);
+    after(groupDirective, 'makeMember', patch);
   }
 
   /** Called with each new process. */
@@ -81,7 +81,7 @@ export class Machine extends WholeServer {
         this.entry = undefined;
         if (step instanceof Join) after(step, 'request', () => this.onStep('join'));
       });
-      after(own, 'accept', () => this.onStep(member.leadership ? 'offer' : 'accept'));
+      after(own, 'accept', () => this.onStep(member.asMaster ? 'offer' : 'accept'));
       after(own, 'admit', (goal) => {
         this.entry = goal?.position;
         if (goal !== undefined) this.onStep('admit');

@@ -307,8 +307,8 @@ class GroupRun {
   /** The state that needs the operator: all have joined, and one cannot tell how recent its data is. */
   private emptyUnknownMember(master: Machine): void {
     const { members } = this.operator;
-    const leader = master.member?.leadership?.leader;
-    if (leader?.term !== 0 || leader.seats.length < members.length - 1) return;
+    const rules = master.member?.asMaster?.rules;
+    if (rules?.term !== 0 || rules.seats.length < members.length - 1) return;
     const all = members.flatMap(({ member }) => member?.own ?? []);
     const unknown = members[SMALL_SEAT - 1];
     if (all.length < members.length || mayCompare(unknown.member!.own, all, members.length)) return;

@@ -175,7 +175,7 @@ export class Stage {
     this.isBusy = true;
     await Promise.all(members.map((member) => operator.correct(member)));
     const isHealthy = await script.until(
-      () => master.member?.leadership?.acknowledging === 2,
+      () => master.member?.asMaster?.acknowledging === 2,
       WAIT_MS,
     );
     if (isHealthy) {

@@ -1,30 +1,31 @@
 /** Says whom a master that does not serve waits for, and why: for the server log, INFO and error replies. */
-import type { Leader, Link, Seat } from './leader.js';
+
 import { isAhead } from './position.js';
 import { hasOutsideKeys, mayCompare, wouldEmpty } from './quorum.js';
+import type { Link, Seat, TermRules } from './term-rules.js';
 
 const LAST_RESORT =
   'If a member is lost for good, start an empty server in its seat, which may lose writes.';
 
 /** @param notes what else the server knows, such as an error */
-export function explain(leader: Leader, notes: readonly (string | undefined)[] = []): string {
-  const { group, offer, seats, source, term } = leader;
+export function explain(rules: TermRules, notes: readonly (string | undefined)[] = []): string {
+  const { group, offer, seats, source, term } = rules;
   const { seat: ownSeat, size } = group;
-  const sentences = [need(leader)];
+  const sentences = [need(rules)];
   for (let number = 1; number <= size; number++) {
     if (number === ownSeat) continue;
     const seat = seats.find(({ report }) => report.seat === number);
     sentences.push(
       seat === undefined
         ? `Seat ${number} has not joined.`
-        : `Seat ${number} (${seat.link.name}) ${stateOf(leader, seat)}.`,
+        : `Seat ${number} (${seat.link.name}) ${stateOf(rules, seat)}.`,
     );
   }
   const needsAbsent = term === 0 && offer === 0 && source === undefined && seats.length < size - 1;
   return [...sentences, ...notes, needsAbsent && LAST_RESORT].filter(Boolean).join(' ');
 }
 
-function need({ group, offer, own, seats, source, term }: Leader): string {
+function need({ group, offer, own, seats, source, term }: TermRules): string {
   if (term !== 0) return 'The master needs an acknowledgment from another member.';
   if (offer !== 0) return `The master waits for term ${offer} to be accepted.`;
   if (source !== undefined) return `The master fetches newer data from seat ${source.report.seat}.`;
@@ -57,13 +58,13 @@ function need({ group, offer, own, seats, source, term }: Leader): string {
   return `The master needs ${quorum}.`;
 }
 
-function stateOf(leader: Leader, seat: Seat<Link>): string {
+function stateOf(rules: TermRules, seat: Seat<Link>): string {
   const { acknowledged, admittedAt, report } = seat;
   if (acknowledged !== undefined) return 'is connected, but its acknowledgments are late';
   if (admittedAt !== undefined) return 'is syncing';
-  if (leader.term !== 0 && leader.needsProof(seat))
+  if (rules.term !== 0 && rules.needsProof(seat))
     return 'has no group.conf, so the third member must first confirm this master';
-  if (leader.offer !== 0 && leader.hasAccepted(seat, leader.offer)) return 'has accepted';
-  if (leader.term === 0 && isAhead(report.position, leader.own.position)) return 'has newer data';
+  if (rules.offer !== 0 && rules.hasAccepted(seat, rules.offer)) return 'has accepted';
+  if (rules.term === 0 && isAhead(report.position, rules.own.position)) return 'has newer data';
   return report.isIntact ? 'waits, and is intact' : 'waits, but is not intact';
 }

@@ -1,6 +1,6 @@
 /**
  * What one member knows of itself: its promise, its position, and whether it is intact. The rules are
- * those of docs/group-design.md. This file has a member's part in them, and leader.ts the master's.
+ * those of docs/group-design.md. This file has a member's part in them, and term-rules.ts the master's.
  *
  * A member takes a term into its position only when its data has reached the offset that the master
  * named at admission. Until then it acknowledges nothing.

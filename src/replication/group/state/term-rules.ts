@@ -38,7 +38,7 @@ export interface Seat<L extends Link> {
   acknowledged: number | undefined;
 }
 
-export interface LeaderEffects<L extends Link> {
+export interface TermEffects<L extends Link> {
   /** The server may now append to the replication stream. */
   beginTerm(): void;
   /** It may no longer append, nor release any output that is unconfirmed. */
@@ -51,7 +51,7 @@ export interface LeaderEffects<L extends Link> {
 
 const OWN_SEAT = 'Each member needs a seat of its own, and a replaced server must stay off.';
 
-export class Leader<L extends Link = Link> {
+export class TermRules<L extends Link = Link> {
   /** 0 while it has none. */
   term = 0;
   /** The greatest offset that another member has acknowledged in this term; -1 if none has. */
@@ -66,7 +66,7 @@ export class Leader<L extends Link = Link> {
   constructor(
     readonly group: GroupSeat,
     readonly own: OwnState,
-    private readonly effects: LeaderEffects<L>,
+    private readonly effects: TermEffects<L>,
   ) {}
 
   /** Rule 2. A waiting member repeats its request after each answer. @returns why it is refused */

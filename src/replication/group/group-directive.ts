@@ -8,7 +8,7 @@ import { GroupFile, GroupFileError } from './group-file.js';
 import { Member } from './member.js';
 import type { MemberParts } from './parts.js';
 
-export class Membership {
+export class GroupDirective {
   /** Undefined without the directive. */
   member: Member | undefined = undefined;
   private readonly file: GroupFile | undefined;

@@ -1,10 +1,10 @@
 /** The numbered rules of docs/group-design.md, one step at a time. */
 import { describe, expect, test } from 'vitest';
 import { explain } from '../../../../src/replication/group/state/explain.js';
-import { Leader } from '../../../../src/replication/group/state/leader.js';
 import { formatAnswer } from '../../../../src/replication/group/state/messages.js';
 import { OwnState } from '../../../../src/replication/group/state/own-state.js';
 import { ZERO } from '../../../../src/replication/group/state/position.js';
+import { TermRules } from '../../../../src/replication/group/state/term-rules.js';
 
 const at = (term, offset) => ({ term, offset });
 const BLANK = { promise: 0, position: ZERO, isIntact: false, hasKeys: false };
@@ -24,7 +24,7 @@ function memberWith({ hasKeys, isIntact, position, promise }) {
 function masterWith(state, size = 3) {
   const { disk, own } = memberWith(state);
   const events = [];
-  const leader = new Leader({ name: 'g', seat: 1, size }, own, {
+  const rules = new TermRules({ name: 'g', seat: 1, size }, own, {
     beginTerm: () => events.push('begin'),
     endTerm: () => events.push('end'),
     fetch: (source) => events.push(`fetch ${source?.report.seat ?? 'none'}`),
@@ -43,15 +43,15 @@ function masterWith(state, size = 3) {
       close: () => events.push(`${seat}: close`),
       ask(changes = {}) {
         link.isAsking = true;
-        link.refusal = leader.join(link, Object.assign(request, changes));
-        leader.step();
+        link.refusal = rules.join(link, Object.assign(request, changes));
+        rules.step();
         return link;
       },
       accept: (term) => link.ask({ accepted: term, promise: term }),
     };
     return link.ask();
   };
-  return { connect, disk, leader, own, news: () => events.splice(0) };
+  return { connect, disk, rules, own, news: () => events.splice(0) };
 }
 
 /** In term 6, with seat 2 admitted. */
@@ -108,9 +108,9 @@ describe('rules 3 and 5', () => {
   });
 
   test('an answer does not outlive its connection', () => {
-    const { connect, leader, news } = masterWith(RESTARTED);
+    const { connect, rules, news } = masterWith(RESTARTED);
     const [second, third] = [connect(2, RESTARTED), connect(3, RESTARTED)];
-    leader.leave(second.accept(6));
+    rules.leave(second.accept(6));
     third.accept(6);
     connect(2, { ...RESTARTED, promise: 6, accepted: 6 });
     expect(news()).toEqual(['2: OFFER 6', '3: OFFER 6', '3: OFFER 7', '2: OFFER 7']);
@@ -125,28 +125,28 @@ describe('rules 3 and 5', () => {
   });
 
   test('a term that cannot be saved is not offered', () => {
-    const { connect, disk, leader, news } = masterWith(INTACT);
+    const { connect, disk, rules, news } = masterWith(INTACT);
     disk.works = false;
     connect(2, INTACT);
     expect(news()).toEqual([]);
     disk.works = true;
-    leader.step();
+    rules.step();
     expect(news()).toEqual(['2: OFFER 6']);
   });
 });
 
 describe('rule 4', () => {
   test('a later term is ahead of a greater offset, and the fetch ends before the offer', () => {
-    const { connect, disk, leader, news, own } = masterWith(INTACT);
+    const { connect, disk, rules, news, own } = masterWith(INTACT);
     connect(2, { ...INTACT, promise: 6, position: at(6, 90) });
     expect(news()).toEqual(['fetch 2']);
     const goal = own.fetch(at(6, 90));
     own.lose();
     disk.offset = 90;
     own.follow(goal, false);
-    leader.step();
+    rules.step();
     expect(news()).toEqual(['fetch none']);
-    leader.step();
+    rules.step();
     expect(news()).toEqual(['2: OFFER 7']);
   });
 
@@ -160,18 +160,18 @@ describe('rule 4', () => {
 
 describe('rule 6', () => {
   test('an acknowledgment counts from the offset of admission on', () => {
-    const { leader, second } = serving();
-    leader.acknowledge(second, 99);
-    expect(leader.confirmed).toBe(-1);
-    leader.acknowledge(second, 100);
-    expect(leader.confirmed).toBe(100);
+    const { rules, second } = serving();
+    rules.acknowledge(second, 99);
+    expect(rules.confirmed).toBe(-1);
+    rules.acknowledge(second, 100);
+    expect(rules.confirmed).toBe(100);
   });
 
   test.each([{ promise: 7 }, { position: at(7, 0) }])('a member with %j ends the term', (later) => {
-    const { connect, leader, news, second } = serving();
+    const { connect, rules, news, second } = serving();
     connect(3, { ...RESTARTED, ...later });
-    leader.acknowledge(second, 100);
-    expect([news().slice(0, 2), leader.confirmed]).toEqual([['end', '2: close'], -1]);
+    rules.acknowledge(second, 100);
+    expect([news().slice(0, 2), rules.confirmed]).toEqual([['end', '2: close'], -1]);
   });
 
   test('a member takes the term, and is intact, only when it has reached that offset', () => {
@@ -186,13 +186,13 @@ describe('rule 6', () => {
 
 describe('rule 7', () => {
   test('a blank member is admitted when the third member has acknowledged a later offset', () => {
-    const { connect, leader, news, second } = serving();
+    const { connect, rules, news, second } = serving();
     connect(3, BLANK);
-    leader.acknowledge(second, 100);
-    leader.step();
+    rules.acknowledge(second, 100);
+    rules.step();
     expect(news()).toEqual([]);
-    leader.acknowledge(second, 114);
-    leader.step();
+    rules.acknowledge(second, 114);
+    rules.step();
     expect(news()).toEqual(['3: ADMIT 6 114']);
   });
 
@@ -220,11 +220,11 @@ describe('states that need the operator', () => {
     ['a member of unknown position', RESTARTED, UNKNOWN, 'Seat 3 has keys, but cannot tell'],
     ['a master of unknown position', UNKNOWN, RESTARTED, 'Seat 1 has keys, but cannot tell'],
   ])('%s begins nothing and replaces nothing', (_, own, third, reason) => {
-    const { connect, leader, news } = masterWith(own);
+    const { connect, rules, news } = masterWith(own);
     connect(2, BLANK);
     connect(3, third);
     expect(news()).toEqual([]);
-    expect(explain(leader)).toContain(reason);
+    expect(explain(rules)).toContain(reason);
   });
 
   test('an unknown position counts as empty beside two intact members', () => {

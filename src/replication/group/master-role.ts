@@ -1,5 +1,5 @@
 /**
- * The time in which a member reports the role `master`: connects the rules (state/leader.ts) to the server.
+ * The time in which a member reports the role `master`: connects the rules (state/term-rules.ts) to the server.
  *
  * Rule 1: without a term, the server acts as a replica without a link (`Role.standBy`). It then expires
  * and evicts nothing, keeps its replication ID, and the stream refuses whatever would be appended.
@@ -15,9 +15,9 @@ import { HeldOutput } from './held-output.js';
 import { MemberLink } from './member-link.js';
 import type { MemberParts } from './parts.js';
 import { explain } from './state/explain.js';
-import { Leader, type Seat } from './state/leader.js';
 import type { JoinRequest } from './state/messages.js';
 import type { OwnState } from './state/own-state.js';
+import { type Seat, TermRules } from './state/term-rules.js';
 
 const PING = encodeRequest('ping');
 /** A refused server tries again within a second, so an older refusal has been resolved. */
@@ -27,8 +27,8 @@ const LAG_SECONDS = 3;
 const UNDOES_RESTORE =
   "That data supersedes this server's. If you meant to restore a backup, do that with the mode switched off: see docs/synchronous-groups.md.";
 
-export class Leadership {
-  readonly leader: Leader<MemberLink>;
+export class MasterRole {
+  readonly rules: TermRules<MemberLink>;
   readonly commands: DataCommands;
   /** Set while it has a term. */
   held: HeldOutput | undefined = undefined;
@@ -48,7 +48,7 @@ export class Leadership {
     private readonly fileError: () => string | undefined,
   ) {
     this.cronMs = parts.clock.monotonicNow();
-    this.leader = new Leader(group, own, {
+    this.rules = new TermRules(group, own, {
       beginTerm: () => this.beginTerm(),
       endTerm: (why) => this.endTerm(why),
       fetch: (source) => this.fetch(source),
@@ -59,7 +59,7 @@ export class Leadership {
       reason: () => this.reason,
       isWorthReplacing: () =>
         parts.link.state === 'sync' &&
-        this.leader.seats.filter(({ report }) => report.isIntact).length === 2,
+        this.rules.seats.filter(({ report }) => report.isIntact).length === 2,
     });
     this.commands.suspend();
     parts.gate.set(ServerGate.Grouped, true);
@@ -72,9 +72,9 @@ export class Leadership {
     if (keepsServing) {
       this.held?.releaseAll();
       this.hold(undefined);
-      for (const { link } of this.leader.waiting) link.close();
-    } else if (this.held !== undefined) this.leader.endTerm('This server has a new role.');
-    if (this.leader.term === 0) this.leader.stop();
+      for (const { link } of this.rules.waiting) link.close();
+    } else if (this.held !== undefined) this.rules.endTerm('This server has a new role.');
+    if (this.rules.term === 0) this.rules.stop();
     gate.set(ServerGate.Grouped, false);
     pauses.end('group');
   }
@@ -85,7 +85,7 @@ export class Leadership {
   join(client: Client, request: JoinRequest): string | undefined {
     const { clock, replicas, turn } = this.parts;
     const link = this.links.get(client) ?? new MemberLink(client, replicas, clock);
-    const refusal = this.leader.join(link, request);
+    const refusal = this.rules.join(link, request);
     if (refusal !== undefined) return refusal;
     this.links.set(client, link);
     if (!request.canSave)
@@ -120,8 +120,8 @@ export class Leadership {
   acknowledge(client: Client, offset: number): void {
     const link = this.links.get(client);
     if (link === undefined) return;
-    this.leader.acknowledge(link, offset);
-    this.held?.release(this.leader.confirmed);
+    this.rules.acknowledge(link, offset);
+    this.held?.release(this.rules.confirmed);
     this.parts.turn.schedule();
   }
 
@@ -129,7 +129,7 @@ export class Leadership {
     const link = this.links.get(client);
     if (link === undefined) return;
     this.links.delete(client);
-    this.leader.leave(link);
+    this.rules.leave(link);
     this.parts.turn.schedule();
   }
 
@@ -137,15 +137,15 @@ export class Leadership {
 
   /** Called at the end of a turn, when its changes are in the stream. */
   endTurn(mayStep: boolean): void {
-    const { commands, leader } = this;
+    const { commands, rules } = this;
     commands.closeRefused();
     // A suspended script has changes that are not in the stream yet.
     if (!this.parts.propagation.isInUnit) this.held?.closeBatch();
     // A message may show nothing that is unconfirmed.
-    this.held?.release(leader.confirmed);
-    if (mayStep) leader.step();
+    this.held?.release(rules.confirmed);
+    if (mayStep) rules.step();
     const { held } = this;
-    const canServe = held !== undefined && !held.isOverdue && leader.seats.some(acknowledges);
+    const canServe = held !== undefined && !held.isOverdue && rules.seats.some(acknowledges);
     if (canServe === commands.isServing) return;
     if (canServe) commands.serve(held);
     else commands.suspend();
@@ -178,7 +178,7 @@ export class Leadership {
 
   /** The members that keep up with the stream. */
   get acknowledging(): number {
-    return this.leader.seats.filter((seat) => this.stateOf(seat) === 'acknowledging').length;
+    return this.rules.seats.filter((seat) => this.stateOf(seat) === 'acknowledging').length;
   }
 
   /** For reports. An idle master would still run a command, because none of its offsets is overdue yet. */
@@ -191,7 +191,7 @@ export class Leadership {
     // A member whose disk is full keeps repeating its last acknowledgment.
     if (acknowledges(seat))
       return seat.acknowledged! < this.pastOffsets[0]! ? 'lagging' : 'acknowledging';
-    return seat.admittedAt !== undefined || seat === this.leader.source ? 'syncing' : 'waiting';
+    return seat.admittedAt !== undefined || seat === this.rules.source ? 'syncing' : 'waiting';
   }
 
   /** Whom the master waits for, and why. */
@@ -200,12 +200,12 @@ export class Leadership {
       .filter(({ client }) => !this.isMember(client))
       .map(({ name }) => `Replica ${name} is not a member.`);
     const errors = [this.fetchError, this.fileError(), this.recentRefusal];
-    return explain(this.leader, [...errors, ...outsiders]);
+    return explain(this.rules, [...errors, ...outsiders]);
   }
 
   private get fetchError(): string | undefined {
     const { currentAttempts, syncError } = this.parts.link;
-    if (this.leader.source === undefined || (!syncError && currentAttempts < 2)) return undefined;
+    if (this.rules.source === undefined || (!syncError && currentAttempts < 2)) return undefined;
     return `An attempt to fetch has failed: ${syncError ?? 'the master cannot connect or log in to that member.'}`;
   }
 
@@ -213,7 +213,7 @@ export class Leadership {
 
   private beginTerm(): void {
     const { clients, clock, counters, history, log } = this.parts;
-    const { term } = this.leader;
+    const { term } = this.rules;
     this.parts.promote();
     this.pastOffsets.fill(0);
     const resumeInput = (client: Client) => clients.resumeLater(client);
@@ -225,7 +225,7 @@ export class Leadership {
   private endTerm(why: string): void {
     const { clients, log, propagation, role } = this.parts;
     const held = this.held!;
-    held.release(this.leader.confirmed);
+    held.release(this.rules.confirmed);
     // The rest of a read that runs in slices could not be confirmed.
     for (const client of clients.all()) {
       const { command, kind } = client.blockedBy ?? {};
@@ -237,7 +237,7 @@ export class Leadership {
     propagation.propagatePending();
     role.standBy();
     this.parts.onRole();
-    log.warning(`Term ${this.leader.term} of the synchronous group has ended. ${why}`);
+    log.warning(`Term ${this.rules.term} of the synchronous group has ended. ${why}`);
     if (closed > 0) log.warning(`${closing(closed)} in that term.`);
   }
 
@@ -263,7 +263,7 @@ export class Leadership {
     turn.schedule();
     if (source === undefined) return;
     log.notice(`Fetching newer data from seat ${source.report.seat} (${source.link.name}).`);
-    if (!this.leader.own.isIntact && this.leader.own.hasKeys) log.warning(UNDOES_RESTORE);
+    if (!this.rules.own.isIntact && this.rules.own.hasKeys) log.warning(UNDOES_RESTORE);
     link.follow(source.link.address);
   }
 
