@@ -12,9 +12,9 @@
  *     2  run the fast expire cycle
  *     3  send broadcast invalidations (client tracking)       before replies that reveal the change
  *     4  propagate expirations and evictions                  all of the turn's changes are then known
- *        group: hold or release output, begin or end a term   it needs the turn's final offset
+ *        group: release output, acknowledge, change the term  it needs the turn's final offset
+ *        group: a durable master sends the stream             its fsync and the members' then overlap
  *     5  write the AOF                                        a reply must imply that the write is in the AOF
- *        group: acknowledge to the master                     with `appendfsync always`, what is on disk
  *     6  send the replication stream                          replicas never get what a crash here would lose
  *     7  answer WAITAOF                                       step 5 may have synced its writes
  *     8  send replies, then pub/sub messages
@@ -63,9 +63,11 @@ export function beforeSleep(parts: BeforeSleepParts): () => void {
     if (!scripting.isSuspended) tracking.broadcast();
     propagation.propagatePending();
     const { member } = replication;
-    if (member !== undefined) member.endTurn();
+    if (member !== undefined) {
+      member.endTurn();
+      if (replication.hasReplicas && member.files.isDurable) replication.send(NONE_HELD);
+    }
     const heldFrom = appendOnly.isFed ? appendOnly.flush() : NONE_HELD;
-    if (member !== undefined) member.acknowledge(heldFrom);
     if (replication.hasReplicas) replication.send(heldFrom);
     if (replication.waits.count > 0) replication.waits.answer();
     turn.send(heldFrom);

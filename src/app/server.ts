@@ -349,6 +349,7 @@ export class Server implements ServerApi {
       if (exitCode === 0) this.replication.applyHeldInput();
       for (const part of this.parts) part.stop?.();
       const closed = this.network.close();
+      this.replication.member?.files.finish();
       const isComplete = this.persistence.finish();
       this.cluster?.lock.release();
       this.directory.close();

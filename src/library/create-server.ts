@@ -100,7 +100,8 @@ function warn(message: string | undefined, options: { code: string }): void {
 /** `dir` alone loads a fixture. Without one, the caller expects the data to be saved there. @throws ConfigError */
 function expectUseOfDir(options: CreateServerOptions, folder: DataFolder): void {
   const { appendonly, dir, files, save } = options;
-  const isAlone = typeof dir === 'string' && (appendonly ?? save ?? files) === undefined;
+  const isAlone =
+    typeof dir === 'string' && (appendonly ?? save ?? files ?? writerOf(options)) === undefined;
   if (!isAlone || folder.hasRdb || isOn(options[KEEPS_LOADED_DATA])) return;
   folder.expectNoOtherData(false);
   throw new ConfigError('CONFLICT', `there is no ${folder.rdbPath}, and nothing would be saved`, {

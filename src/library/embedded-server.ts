@@ -514,10 +514,16 @@ function carryData(killed: Server, to: DirectCommands): void {
   const { history, member, restart } = to.server.replication;
   const before = killed.replication.member;
   if (member === undefined || before?.group.name !== member.group.name) return;
-  member.own.promise = before.own.promise;
+  const { id, isIntact, position, promise } = before.own;
+  Object.assign(member.own, {
+    id,
+    promise,
+    mark: isIntact ? { file: 'rdb', position } : undefined,
+  });
   restart.group = before.record;
   // The copy lacks expired keys, which the stream may still need. The new ID forces a full sync.
-  if (restart.group) restart.isAt({ db: 0, id: history.id, offset: restart.group.offset });
+  if (restart.group)
+    restart.isAt({ db: 0, id: history.id, offset: restart.group.position?.offset ?? 0 });
 }
 
 /** Gives a restarted server what it would read from nodes.conf or sentinel.conf. */

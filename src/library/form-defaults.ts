@@ -15,7 +15,7 @@ export const FORM_DEFAULTS = {
    */
   local: { bind: '127.0.0.1', port: 'any', save: '', 'repl-diskless-sync-delay': 0 },
   /** A server of the library or of `respd run` that has no folder. */
-  diskless: { 'repl-diskless-load': 'swapdb' },
+  diskless: { appendonly: false, 'repl-diskless-load': 'swapdb' },
   /** `respd run --dir` and `joinServer`. */
   shared: { appendonly: true, logfile: 'respd.log' },
   testControls: { port: 6379, loglevel: 'notice' },

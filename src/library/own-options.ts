@@ -121,6 +121,9 @@ export function checkOwnOptions(options: StartOptions): void {
 
 /** A directive that makes the server write its data to disk, if there is one. */
 export function writerOf(options: DirectiveOptions): string | undefined {
+  const hasImpliedAof =
+    options.appendonly === undefined && FILE_DIRECTIVES.some((name) => options[name] !== undefined);
+  if (hasImpliedAof && options['synchronous-group']) return 'synchronous-group';
   return (['appendonly', 'save'] as const).find((name) => isOn(options[name]));
 }
 

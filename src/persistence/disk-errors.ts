@@ -33,11 +33,20 @@ export class DiskErrors implements DiskGate {
   /** The error reply for writes, or undefined if they are allowed. */
   refusal: string | undefined = undefined;
 
+  private memberFault: string | undefined = undefined;
+
   constructor(private readonly parts: DiskErrorsParts) {}
 
   update(): void {
     this.refusal = this.error(!this.parts.isReplica());
     this.parts.gate.set(ServerGate.DiskFailing, this.refusal !== undefined);
+  }
+
+  /** Why a durable member of a synchronous group cannot rely on its AOF, although no call has failed. */
+  setMemberFault(why: string | undefined): void {
+    if (why === this.memberFault) return;
+    this.memberFault = why;
+    this.update();
   }
 
   /** The error that a master would reply, for the health check. */
@@ -48,7 +57,7 @@ export class DiskErrors implements DiskGate {
   private error(isMaster: boolean): string | undefined {
     const { appendFailure, snapshotFailed, whyUnlogged } = this.parts;
     if (snapshotFailed()) return SNAPSHOT_FAILED;
-    const why = appendFailure() ?? (isMaster ? whyUnlogged() : undefined);
+    const why = appendFailure() ?? this.memberFault ?? (isMaster ? whyUnlogged() : undefined);
     return why === undefined ? undefined : `MISCONF Errors writing to the AOF file: ${why}`;
   }
 }

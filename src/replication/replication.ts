@@ -38,6 +38,7 @@ import type { Propagation } from '../server/propagation/propagation.js';
 import { SAMPLE_PERIOD_MS } from '../server/rate-sampler.js';
 import type { Scripting } from '../server/scripting/scripting.js';
 import type { Stats } from '../server/stats.js';
+import type { Watches } from '../server/transactions/watches.js';
 import { ReplicationCounters } from './counters.js';
 import { Failover } from './failover.js';
 import { GroupDirective } from './group/group-directive.js';
@@ -78,6 +79,7 @@ export interface ReplicationParts {
   readonly stats: Stats;
   readonly persistence: Persistence;
   readonly turn: Turn;
+  readonly watches: Watches;
   readonly runId: string;
   /** Undefined for a server that keeps no files. */
   readonly disk: Disk | undefined;
@@ -223,7 +225,7 @@ export class Replication implements ReplicationApi, ServerPart {
 
   private makeGroupDirective(): GroupDirective {
     const { applier, failover, history, link, parts, replicas, restart, role, stream } = this;
-    applier.onPositionLost = () => this.member?.lostPosition();
+    applier.onPositionLost = (isReplaced) => this.member?.lostPosition(isReplaced);
     const { counters } = this;
     const own = { applier, counters, failover, history, link, replicas, restart, role, stream };
     const roles = { lead: () => this.lead(), promote: () => this.promote() };
@@ -392,6 +394,7 @@ export class Replication implements ReplicationApi, ServerPart {
     cron.every(0, () => this.guard.sample());
     cron.every(0, () => this.link.cron());
     cron.every(0, () => this.failover.check());
+    cron.every(0, () => this.member?.files.cron());
     cron.every(0, () => this.member?.asMaster?.cron());
     cron.every(1000, () => this.member?.asMaster?.keepAlive());
   }
@@ -512,7 +515,8 @@ export class Replication implements ReplicationApi, ServerPart {
   /**
    * Sends the stream to replicas. Called at the end of a turn, after the AOF has been written.
    * @param heldFrom the first command (`Propagation.sequence`) that still awaits its fsync. With
-   *   `appendfsync always`, replicas must not get a write that a crash of this server could undo.
+   *   `appendfsync always`, replicas must not get a write that a crash of this server could undo. A durable
+   *   member of a group holds nothing back: after such a crash, it fetches the write or begins a new term.
    */
   send(heldFrom: number): void {
     if (heldFrom !== NONE_HELD && this.parts.config.values.appendfsync === 'always') return;

@@ -25,6 +25,7 @@ export interface RestartParts {
 export class Restart implements LoadedHistory {
   source: LoadedHistory['source'] = undefined;
   group: LoadedHistory['group'] = undefined;
+  onDamage: LoadedHistory['onDamage'] = () => undefined;
   /** The position that the files record. */
   position: StreamPosition | undefined = undefined;
 

@@ -61,14 +61,22 @@ test('settled() and failover() reject at once while fewer than two members run',
   await expect(all.failover()).rejects.toThrow('needs two members');
 });
 
-test('a restarted master names the member that it waits for', async () => {
+test('two members serve after a restart of the master', async () => {
+  const all = await start({ 'down-after-milliseconds': 600_000 });
+  await all.kill(all.replicas[1]);
+  await all.restart(all.master);
+  await all.settled();
+  expect(await ask(all.master, 'INCR k')).toBe(':2');
+});
+
+test('an emptied master names the member that it waits for', async () => {
   const all = await start({ 'down-after-milliseconds': 600_000 });
   const { master, replicas } = all;
   await all.kill(replicas[1]);
-  await all.restart(master);
+  await master.server.restart({ data: false });
   await all.advance(1500);
   await expect(all.settled(20)).rejects.toThrow(/does not serve.*Seat 3 has not joined/);
-  expect(() => all.flush()).toThrow('has no term');
+  expect(() => master.server.call('SET', 'k', '2')).toThrow('has no term');
   await expect(master.server.waitFor({ blocked: 1, timeoutMs: 0 })).rejects.toThrow('0 of 1');
 });
 

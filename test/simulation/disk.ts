@@ -8,11 +8,14 @@ import type { Draws } from './random.js';
 import type { Host } from './world.js';
 
 const SYNC_US = 200;
+const HUNG_US = 20_000;
 
 export class SimulatedDisk extends MemoryDisk {
   freeBytes = Number.POSITIVE_INFINITY;
   /** How long a sync takes, in µs. */
   syncUs = SYNC_US;
+  /** While it is set, no background sync finishes. */
+  isHung = false;
   /** The time of the first write that failed. */
   fullAtUs = Number.POSITIVE_INFINITY;
   /** The operations that fail with EIO, and how likely that is. */
@@ -31,6 +34,7 @@ export class SimulatedDisk extends MemoryDisk {
     this.freeBytes = Number.POSITIVE_INFINITY;
     this.syncUs = SYNC_US;
     this.errors = undefined;
+    this.isHung = false;
   }
 
   powerFails(): void {
@@ -59,9 +63,10 @@ export class SimulatedDisk extends MemoryDisk {
     return taken;
   }
 
-  protected override later(operation: string, _path: string, sync: () => void, done: Done): void {
-    const { draws, host, syncUs } = this;
-    host.world.after(syncUs * (1 + 2 * draws.fraction()), host, 'synced', () => {
+  protected override later(operation: string, path: string, sync: () => void, done: Done): void {
+    const { draws, host, isHung, syncUs } = this;
+    host.world.after(isHung ? HUNG_US : syncUs * (1 + 2 * draws.fraction()), host, 'synced', () => {
+      if (this.isHung) return this.later(operation, path, sync, done);
       if (this.fails(operation)) return done(failure('EIO'));
       sync();
       done(null);

@@ -39,6 +39,14 @@ export type FaultKind =
   | 'fill'
   /** A sync takes up to half a second. */
   | 'lag'
+  /** No background sync finishes. */
+  | 'hang'
+  /** The server restarts with a damaged AOF. */
+  | 'damage'
+  /** Its `appendfsync` is changed. */
+  | 'policy'
+  /** A member of another group of the same name is told to follow it. */
+  | 'stranger'
   /** Some fsyncs fail, and the data that they should have written never reaches the disk. */
   | 'unsynced'
   /** Other file operations fail. */
@@ -103,7 +111,7 @@ export interface Fault {
 /** A server that faults can harm. */
 export interface Target {
   readonly host: Host;
-  readonly disk: { freeBytes: number; syncUs: number; heal(): void };
+  readonly disk: { freeBytes: number; syncUs: number; isHung?: boolean; heal(): void };
   start(): void;
   dies(isPowerFailure: boolean): void;
   leads?(): void;
@@ -279,6 +287,9 @@ export class Faults {
       case 'unsynced':
       case 'eio':
         target.undergoes?.(fault);
+        return () => disk.heal();
+      case 'hang':
+        disk.isHung = true;
         return () => disk.heal();
       case 'lag':
         disk.syncUs = size * LONGEST_SYNC_US;

@@ -179,6 +179,7 @@ export class WholeServer {
     for (const [name, value] of Object.entries({ save: [], ...directives })) {
       setDirective(config, name, value);
     }
+    config.loadImplied();
     const { master } = this;
     if (master !== undefined) {
       setDirective(config, 'replicaof', { host: master.address, port: SERVER_PORT });

@@ -5,13 +5,15 @@ import type { Member } from '../../replication/group/member.js';
 import { asInfoText, type InfoLines } from './context.js';
 
 export function groupLines(out: InfoLines, member: Member, counters: ReplicationCounters): void {
-  const { fileError, group, asMaster, own, waitReason } = member;
+  const { fileError, files, group, asMaster, own, waitReason } = member;
   out.add('group_name', group.name);
   out.add('group_seat', group.seat);
   out.add('group_size', group.size);
+  if (own.id !== undefined) out.add('group_id', own.id);
   out.add('group_promise', own.promise);
   out.add('group_data_term', own.position?.term ?? -1);
   out.add('group_intact', own.isIntact ? 1 : 0);
+  out.add('group_durable', files.isDurable ? 1 : 0);
   if (asMaster !== undefined) {
     const { held, rules, serves } = asMaster;
     out.add('group_term', rules.term);

@@ -31,6 +31,7 @@ export function makeReplication(server: WiredServer, options: ServerOptions): Re
     slices: server.slices,
     stats: server.stats,
     turn: server.turn,
+    watches: server.watches,
     runId: server.runId,
     disk: options.hasFiles === false ? undefined : server.directory.disk,
     randomHex: (bytes) => server.randomHex(bytes),

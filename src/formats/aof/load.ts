@@ -46,6 +46,11 @@ export interface AofLoadParts {
   /** Creates a reader that loads up to `size` bytes of RDB data into the keyspace. */
   newPreamble(size: number): PreambleReader;
   log(level: LogMessage['level'], message: string): void;
+  /**
+   * Called before a file is accepted or repaired that has more wrong with it than a torn last command.
+   * @returns an error message, if the load must fail instead
+   */
+  onDamage?(): string | undefined;
   /** Monotonic time, for durations. */
   micros(): number;
 }
@@ -227,7 +232,10 @@ export class AofLoad {
     this.reader = undefined;
     this.passed += reader.size;
     for (const { level, text } of outcome.messages) log(level, text);
-    if (outcome.kind === 'failed') {
+    const isDamaged = reader.verdict!.kind === 'bad' || reader.verifier?.isSound === false;
+    const refusal = outcome.kind !== 'failed' && isDamaged ? this.parts.onDamage?.() : undefined;
+    if (refusal !== undefined) log('warning', refusal);
+    if (outcome.kind === 'failed' || refusal !== undefined) {
       this.result = 'failed';
       return;
     }

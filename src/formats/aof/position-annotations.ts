@@ -62,6 +62,12 @@ export function annotationKind(line: string): 'position' | 'history' | undefined
   return /^#(REPL|HISTORY):/.test(line) ? 'history' : undefined;
 }
 
+/** A member's record, and the number of commands that had been appended before it. */
+export interface PlacedRecord {
+  readonly record: GroupRecord;
+  readonly appended: number;
+}
+
 export class PositionWriter {
   /** Of the current file and the first `digested` bytes of the buffer; undefined if unknown. */
   digest: FileDigest | undefined = undefined;
@@ -71,8 +77,7 @@ export class PositionWriter {
   private files = '';
   private offset = NOWHERE;
   private sequence = NOWHERE;
-  private group: GroupRecord | undefined = undefined;
-  private groupSequence = NOWHERE;
+  group: PlacedRecord | undefined = undefined;
 
   constructor(private readonly buffer: CommandBuffer) {}
 
@@ -118,14 +123,15 @@ export class PositionWriter {
    * @param isPeriodic whether a changed offset is enough
    * @returns whether the file is now up to date, so that the replication position may follow
    */
-  recordGroup(record: GroupRecord, sequence: number, isPeriodic: boolean): boolean {
-    const { group } = this;
+  recordGroup(record: GroupRecord, appended: number, isPeriodic: boolean): boolean {
+    const last = this.group?.appended === appended ? this.group.record : undefined;
     const isSame =
-      record.term === group?.term && record.name === group.name && sequence === this.groupSequence;
-    if (isSame && record.offset === group.offset) return true;
+      last?.name === record.name &&
+      last.id === record.id &&
+      last.position?.term === record.position?.term;
+    if (isSame && last.position?.offset === record.position?.offset) return true;
     if (isSame && !isPeriodic) return false;
-    this.group = record;
-    this.groupSequence = sequence;
+    this.group = { record, appended };
     this.buffer.annotate(`${GROUP_ANNOTATION}${formatGroupRecord(record)}\r\n`);
     return true;
   }

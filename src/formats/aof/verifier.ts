@@ -12,6 +12,7 @@ export class FileVerifier {
   /** The first damage that has been found so far. */
   damage: Mismatch | undefined = undefined;
   private edit: Mismatch | undefined = undefined;
+  private hasZeros = false;
   private readonly digest: FileDigest;
   /** Without a tail of zeros. */
   private readonly size: number;
@@ -79,10 +80,18 @@ export class FileVerifier {
     }
     const zeros = findZeroSector(source, sums.size, size);
     if (zeros === undefined) return undefined;
+    this.hasZeros = true;
     return (
       `The AOF file ${name} has a sector of zeros at offset ${zeros}, which no checksum covers. ` +
       'Unless a value has such zeros, a power failure has damaged it.'
     );
+  }
+
+  /** After `finish`: whether the file lacks at most a tail that was not fsynced, as after a power failure. */
+  get isSound(): boolean {
+    const { size, sums } = this;
+    if (this.damage !== undefined || this.hasZeros) return false;
+    return this.edit === undefined || (size >= sums!.syncedSize && size < sums!.size);
   }
 
   /** The digest of the file's first `size` bytes. */

@@ -8,6 +8,9 @@
  *     everysec      once a second, in the thread pool        is in the OS cache, and survives a process crash
  *     no            left to the operating system             is in the OS cache
  *
+ * A member of a synchronous group holds its replies itself, so there `always` fsyncs in the thread pool too.
+ * Commands stay in the buffer meanwhile, and the next write and fsync cover all of them. Errors are not fatal.
+ *
  * With `everysec`, a flush may be postponed while an fsync is running (slow-fsyncs.ts). With any policy,
  * the first write to a new file waits for the last fsync of the old one, or a power failure could leave a gap.
  *
@@ -32,7 +35,7 @@ import type { GroupRecord } from '../group-record.js';
 import { CommandBuffer } from './command-buffer.js';
 import { FileDigest } from './file-digest.js';
 import { type AofFault, AofHealth } from './health.js';
-import { type AofPosition, PositionWriter } from './position-annotations.js';
+import { type AofPosition, type PlacedRecord, PositionWriter } from './position-annotations.js';
 import { SlowFsyncs } from './slow-fsyncs.js';
 
 export type FsyncPolicy = 'always' | 'everysec' | 'no';
@@ -88,6 +91,8 @@ const CANNOT_RECOVER =
 export class AofWriter {
   /** `no-appendfsync-on-rewrite` */
   skipsFsyncOnRewrite = false;
+  /** Whether the server is a member of a synchronous group. */
+  isForGroup = false;
   /** Bytes of base and incr files together. */
   totalSize = 0;
   /** Size of the current incr file. */
@@ -103,7 +108,14 @@ export class AofWriter {
   fd = NONE;
   /** All commands up to this `sequence` are fsynced. WAITAOF waits on it. */
   syncedSequence = 0;
+  /** The number of commands that it has been given. Unlike `sequence`, this omits those for replicas only. */
+  appended = 0;
+  /** The last record of a synchronous group that is fsynced, with all before it. */
+  syncedGroup: PlacedRecord | undefined = undefined;
+  /** When the running background fsync began, in monotonic µs; Infinity if there is none. */
+  syncBeganUs = Number.POSITIVE_INFINITY;
 
+  private writtenGroup: PlacedRecord | undefined = undefined;
   private readonly buffer = new CommandBuffer();
   private readonly positions = new PositionWriter(this.buffer);
   private fsyncPolicy: FsyncPolicy = 'everysec';
@@ -164,6 +176,11 @@ export class AofWriter {
     this.fsyncPolicy = policy;
   }
 
+  /** Whether `always` fsyncs in the background. */
+  get overlapsFsync(): boolean {
+    return this.isForGroup && this.fsyncPolicy === 'always' && !this.skipsFsyncOnRewrite;
+  }
+
   /** `aof-timestamp-enabled` */
   set stampsTime(on: boolean) {
     this.buffer.stampsTime = on;
@@ -174,6 +191,7 @@ export class AofWriter {
   /** Appends a command. @param db its database, or NO_DATABASE */
   append(db: number, args: Args): void {
     const { buffer } = this;
+    this.appended++;
     buffer.append(db, args, buffer.stampsTime ? this.parts.clock.unixSeconds() : 0);
     if (this.buffer.length > EARLY_BYTES) this.flush();
   }
@@ -199,7 +217,7 @@ export class AofWriter {
   /** See `PositionWriter.recordGroup`. Must not be called inside a transaction. */
   recordGroup(record: GroupRecord, isPeriodic: boolean): boolean {
     const canAppend = this.fd !== NONE && this.health.isOk;
-    return canAppend && this.positions.recordGroup(record, this.parts.sequence(), isPeriodic);
+    return canAppend && this.positions.recordGroup(record, this.appended, isPeriodic);
   }
 
   /** See `PositionWriter.stop`. */
@@ -287,13 +305,15 @@ export class AofWriter {
     this.syncedSize = 0;
     this.isPostponed = false;
     this.isTorn = false;
+    this.writtenGroup = this.syncedGroup = undefined;
     this.positions.beginFile(undefined);
   }
 
   /** Records a fault that ends the use of the file. */
   fail(fault: AofFault, reason: string): void {
     // The clients of this turn get their replies, so a killed process must not lose their writes.
-    if (this.health.isOk && this.isOpen && this.buffer.length > 0) this.write();
+    if (this.health.isOk && this.isOpen && this.buffer.length > 0 && !this.overlapsFsync)
+      this.write();
     this.health.fail(fault, reason);
   }
 
@@ -320,7 +340,7 @@ export class AofWriter {
    * - on each cron run while `isPostponed`;
    * - every second, to retry after errors and to fsync the last writes.
    * @param force write even if an fsync is running
-   * @returns whether all commands are written, and with `always` also fsynced
+   * @returns whether all commands are written, and with a blocking `always` also fsynced
    */
   flush(force = false): boolean {
     if (!this.health.isTrusted) {
@@ -335,7 +355,7 @@ export class AofWriter {
       if (this.isPostponed || !this.syncRetiring()) return false;
       if (!this.write()) {
         // Earlier writes are still owed their fsync.
-        if (this.fsyncPolicy === 'everysec') this.syncIfDue(size);
+        if (this.fsyncPolicy === 'everysec' || this.overlapsFsync) this.syncIfDue(size);
         return false;
       }
     } else if (this.syncedSize === size && !this.isSyncing) {
@@ -346,6 +366,7 @@ export class AofWriter {
   }
 
   private mustWait(): boolean {
+    if (this.overlapsFsync) return this.isSyncing && this.buffer.length <= EARLY_BYTES;
     if (this.retiring !== undefined) {
       if (this.isPostponed) return true;
       this.slowSyncs.waits++;
@@ -382,6 +403,7 @@ export class AofWriter {
       this.health.written();
     }
     this.isTorn = false;
+    this.writtenGroup = this.positions.group;
     this.account(written);
     return true;
   }
@@ -420,7 +442,7 @@ export class AofWriter {
     this.isDiskFull = cause.code === 'ENOSPC' || cause.code === 'EDQUOT';
     this.health.fail('unwritable', systemErrorText(cause));
     const kept = written > 0 && !this.cutBack(log) ? written : 0;
-    if (this.fsyncPolicy === 'always') {
+    if (this.fsyncPolicy === 'always' && !this.overlapsFsync) {
       parts.fatal(CANNOT_RECOVER);
       return false;
     }
@@ -457,8 +479,12 @@ export class AofWriter {
   private syncIfDue(size: number): boolean {
     if (this.fsyncPolicy === 'no' || (this.skipsFsyncOnRewrite && this.parts.isSaving()))
       return true;
-    if (this.fsyncPolicy === 'always') return this.syncAlways(size);
+    if (this.fsyncPolicy === 'always' && !this.overlapsFsync) return this.syncAlways(size);
     if (this.syncedSize === this.incrSize) return true;
+    if (this.overlapsFsync) {
+      if (!this.isSyncing) this.syncLater();
+      return true;
+    }
     const now = this.parts.clock.seconds();
     if (now > this.lastSyncAt) {
       if (this.pendingSync === undefined) this.syncLater();
@@ -512,7 +538,10 @@ export class AofWriter {
       return error;
     }
     this.syncedSize = this.incrSize;
-    if (!this.isSyncing) this.durableSize = this.incrSize;
+    if (!this.isSyncing) {
+      this.durableSize = this.incrSize;
+      this.syncedGroup = this.writtenGroup;
+    }
     this.lastSyncAt = parts.clock.seconds();
     if (this.buffer.length === 0 && !this.isSyncing) this.confirm(parts.sequence());
     return undefined;
@@ -551,7 +580,8 @@ export class AofWriter {
 
   private enqueue(closes: boolean): SyncJob {
     const sequence = this.buffer.length === 0 ? this.parts.sequence() : 0;
-    const job = { fd: this.fd, size: this.incrSize, sequence, closes, isObsolete: false };
+    const { fd, incrSize: size, writtenGroup: group } = this;
+    const job = { fd, size, sequence, group, closes, isObsolete: false };
     this.syncs.push(job);
     if (this.syncs.length === 1) this.runSync();
     return job;
@@ -560,11 +590,13 @@ export class AofWriter {
   /** Runs the first job. Jobs run one at a time, so that `syncedSequence` advances in order. */
   private runSync(): void {
     const job = this.syncs[0]!;
+    this.syncBeganUs = this.parts.clock.micros();
     this.parts.files.syncLater(job.fd, (error) => this.finishSync(job, error));
   }
 
   private finishSync(job: SyncJob, error: unknown): void {
     this.syncs.shift();
+    this.syncBeganUs = Number.POSITIVE_INFINITY;
     if (this.pendingSync === job) {
       this.pendingSync = undefined;
       this.slowSyncs.ended();
@@ -573,17 +605,18 @@ export class AofWriter {
     if (this.retiring === job) this.retiring = undefined;
     if (job.closes) this.parts.files.close(job.fd);
     if (this.syncs.length > 0) this.runSync();
-    if (!job.isObsolete) this.noteSync(error, job.sequence);
-    if (this.isPostponed) this.flush();
+    if (!job.isObsolete) this.noteSync(error, job);
+    // A member's next write comes at the end of this turn, with its record.
+    if (this.isPostponed && !this.overlapsFsync) this.flush();
     this.parts.onSynced?.();
   }
 
-  private noteSync(error: unknown, sequence: number): void {
-    if (error === null || error === undefined) {
-      if (this.health.isTrusted) this.confirm(sequence);
-      return;
+  private noteSync(error: unknown, { group, sequence }: SyncJob): void {
+    if (error !== null && error !== undefined) this.failSync(error);
+    else if (this.health.isTrusted) {
+      this.confirm(sequence);
+      this.syncedGroup = group ?? this.syncedGroup;
     }
-    this.failSync(error);
   }
 }
 
@@ -593,6 +626,7 @@ interface SyncJob {
   readonly size: number;
   /** The `sequence` up to which commands are durable once it succeeds. */
   readonly sequence: number;
+  readonly group: PlacedRecord | undefined;
   /** Whether to close the file afterwards. */
   closes: boolean;
   /** Whether the file has been given up since. */

@@ -10,7 +10,7 @@
  * complete, and only then can the AOF restore the data. folder.ts stores the manifest.
  *
  * Guarantee: a write's reply is sent only after its commands are in the file, and with `appendfsync
- * always` on disk. Only if the file cannot be written at all are the pending replies of other policies sent
+ * always` on disk. On a durable member of a synchronous group, the group sees to that. Only if the file cannot be written at all are the pending replies of other policies sent
  * regardless, and further writes refused. A rewrite of such an AOF is a rebuild (health.ts): it needs
  * nothing of the old files, and its incr file is created at its end.
  *
@@ -205,13 +205,16 @@ export class AppendOnlyFile implements PropagationSink {
    */
   flush(isPeriodic = false): number {
     if (this.isDoomed) return this.writtenSequence;
-    this.recordPosition(isPeriodic);
     const { writer } = this;
+    const { overlapsFsync } = writer;
+    if (overlapsFsync && writer.isSyncing) return Number.POSITIVE_INFINITY;
+    this.recordPosition(isPeriodic);
     // Checking the lock may read its file, which a turn without writes must not wait for.
     const writes =
       writer.pendingBytes > 0 || this.writtenSequence < this.parts.propagation.sequence;
     if (writes && !this.mayWrite) return this.writtenSequence;
-    const mayReply = writer.flush() || (!writer.health.isOk && writer.policy !== 'always');
+    const mayReply =
+      writer.flush() || overlapsFsync || (!writer.health.isOk && writer.policy !== 'always');
     if ((writes && !this.mayWrite) || !mayReply) return this.writtenSequence;
     this.checksums.flushed();
     this.writtenSequence = this.parts.propagation.sequence;
@@ -263,6 +266,22 @@ export class AppendOnlyFile implements PropagationSink {
       this.parts.onProgress();
     }
     this.checksums.cron(this);
+  }
+
+  /** The server becomes a member of a synchronous group, or leaves it. */
+  serveGroup(isMember: boolean): void {
+    const { writer } = this;
+    // Neither the group nor `flush` would hold the replies to the writes so far.
+    if (writer.policy === 'always' && isMember !== writer.isForGroup) this.sync();
+    writer.isForGroup = isMember;
+  }
+
+  /** Writes and fsyncs all commands and the position, blocking the server. */
+  sync(): void {
+    if (!this.writer.isOpen || !this.mayWrite) return;
+    this.parts.propagation.propagatePending();
+    this.recordPosition(true);
+    this.writer.sync();
   }
 
   /** Flushes, fsyncs and closes the file at shutdown. @returns false if it lacks writes */

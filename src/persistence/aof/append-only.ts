@@ -32,12 +32,16 @@ export interface AppendOnlyServiceParts
   scheduleTurn(): void;
 }
 
+const NO_BASE = 'the AOF cannot be written: see the server log';
+
 export class AppendOnly implements AppendOnlyApi {
   readonly file: AppendOnlyFile;
   readonly rewriter: AofRewriter;
   readonly supervisor: AofSupervisor;
   readonly locks: DataLocks;
   readonly abandoned: AbandonedFile;
+  /** Resolves the promise of `completion`. */
+  private onComplete: ((failure: string | undefined) => void) | undefined = undefined;
 
   constructor(private readonly parts: AppendOnlyServiceParts) {
     const { base, config, propagation } = parts;
@@ -59,8 +63,14 @@ export class AppendOnly implements AppendOnlyApi {
       ...parts,
       locks: this.locks,
       isSaving: () => base.isBusy,
-      onBegun: () => this.abandoned.aofBegan(),
-      onGap: () => parts.onHealth(),
+      onBegun: () => {
+        this.abandoned.aofBegan();
+        this.onComplete?.(undefined);
+      },
+      onGap: () => {
+        parts.onHealth();
+        if (this.file.gaps.has('first base')) this.onComplete?.(NO_BASE);
+      },
       onFiles: (files) => this.supervisor.follow(files),
       onHealth: () => {
         this.supervisor.healthChanged();
@@ -94,7 +104,16 @@ export class AppendOnly implements AppendOnlyApi {
 
   /** Whether the AOF in `dir` has all writes. */
   get isCurrent(): boolean {
-    return this.file.state === 'on' && ['ok', 'moved'].includes(this.supervisor.state);
+    const { state } = this.supervisor;
+    return this.file.state === 'on' && (state === 'ok' || state === 'moved');
+  }
+
+  /** Waits until an AOF that has been switched on has its base file. @returns why it has none */
+  completion(): Promise<string | undefined> {
+    return new Promise((resolve) => {
+      this.onComplete = resolve;
+      if (this.file.gaps.has('first base')) resolve(NO_BASE);
+    });
   }
 
   /**
@@ -168,6 +187,7 @@ export class AppendOnly implements AppendOnlyApi {
 
   private switched(isOn: boolean): boolean {
     if (isOn) return this.rewriter.requestFirst();
+    this.onComplete?.('a full sync has stopped the AOF');
     this.rewriter.stop();
     this.locks.markUnused();
     return true;

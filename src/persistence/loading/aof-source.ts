@@ -22,7 +22,7 @@ import type { Call } from '../../server/api/call.js';
 import { ClientFlag } from '../../server/api/client.js';
 import { fitsArity } from '../../server/api/command-table.js';
 import type { Log } from '../../server/api/log.js';
-import type { StreamPosition } from '../../server/api/replication/replication.js';
+import type { LoadedHistory, StreamPosition } from '../../server/api/replication/replication.js';
 import type { Client } from '../../server/clients/client.js';
 import type { CommandTable, RegisteredCommand } from '../../server/command-table/command-table.js';
 import { Batch } from '../../server/execution/batch.js';
@@ -37,6 +37,7 @@ export interface AofLoadingParts {
   readonly commands: CommandTable;
   readonly replay: AofReplay;
   scripts(): ReplayedScripts;
+  history(): LoadedHistory;
   /** Creates a client without a connection. */
   makeClient(): Client;
   /** Discards a client's open transaction. */
@@ -103,6 +104,7 @@ export class AofSource implements LoadSource {
       checksRdb: config.values.rdbchecksum,
       newPreamble: (totalBytes) => this.newPreamble(totalBytes),
       log: (level, message) => this.log(level, message),
+      onDamage: () => parts.history().onDamage(),
       micros: () => clock.micros(),
     });
     const hasSums = manifest.parts.some(({ name }) => files.isFile(store.path(name) + SUMS_SUFFIX));

@@ -16,7 +16,6 @@ import { Manifest } from '../../formats/aof/manifest.js';
 import { ManifestStore } from '../../formats/aof/manifest-store.js';
 import type { Disk } from '../../formats/disk.js';
 import type { JsonWritersApi, LoadingApi } from '../../server/api/loading.js';
-import type { LoadedHistory } from '../../server/api/replication/replication.js';
 import { LoadError } from '../../server/startup-errors.js';
 import { fileErrorText } from '../../text/system-error.js';
 import type { AbandonedFile } from '../aof/abandoned-file.js';
@@ -53,7 +52,6 @@ export interface DataLoaderParts extends AofLoadingParts {
   readonly abandoned: AbandonedFile;
   readonly ownFile: OwnRdbFile;
   readonly side: SideCopies;
-  history(): LoadedHistory;
   /** Deletes what a failed load has left in memory. */
   discardData(): void;
   /** Sets the data files aside. @returns an error message, which has been logged, or undefined */
@@ -77,6 +75,8 @@ const NAME_TAKEN: ReadonlySet<string> = new Set(['ENOTDIR', 'EISDIR']);
 export class DataLoader implements LoadingApi {
   jsonWriters: JsonWritersApi | undefined = undefined;
   warning: string | undefined = undefined;
+  /** Set if only a new default has turned the AOF on. An RDB file that is later than the AOF then replaces it. */
+  loadsLaterRdb = false;
   /** The first file of the AOF that `warning` is about. */
   private doubted: string | undefined = undefined;
 
@@ -117,7 +117,10 @@ export class DataLoader implements LoadingApi {
     let outcome = loadsOther ? await this.loadOther(onDisk, appendonly) : NOT_LOADED;
     if (outcome?.kind === 'failed') {
       const leftOut = this.leftOut(onDisk, appendonly, isAbandoned);
-      outcome = await this.loadConfigured(onDisk, appendonly, leftOut);
+      outcome =
+        this.loadsLaterRdb && leftOut !== undefined
+          ? await this.replaceAof(onDisk)
+          : await this.loadConfigured(onDisk, appendonly, leftOut);
     }
     if (outcome?.kind === 'failed') throw new LoadError(outcome.reason, outcome.lastWords);
     if (outcome === undefined) return false;

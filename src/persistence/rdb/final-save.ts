@@ -8,6 +8,7 @@
 
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { Disk } from '../../formats/disk.js';
+import type { GroupRecord } from '../../formats/group-record.js';
 import type { ChunkWriter } from '../../formats/rdb/chunk-writer.js';
 import type { SaveAnswer } from '../../formats/snapshot/frames.js';
 import { SaveWorker } from '../../formats/snapshot/save-worker.js';
@@ -35,6 +36,8 @@ const PAUSE_MICROS = 1000;
 export class FinalSave {
   /** Reports progress, from 0 to 1. */
   onProgress: ((fraction: number) => void) | undefined = undefined;
+  /** The record of a synchronous group in the last file that it has saved. */
+  savedGroup: GroupRecord | undefined = undefined;
   private worker: SaveWorker | undefined = undefined;
 
   constructor(private readonly parts: FinalSaveParts) {}
@@ -51,11 +54,13 @@ export class FinalSave {
     const { dbfilename, dir } = config.values;
     const worker = this.open();
     this.worker = worker;
+    const group = this.parts.groupRecord();
     const answer = await this.write(worker);
     this.worker = undefined;
     this.onProgress?.(1);
     if ('bytes' in answer) {
       ownFile.replaced(answer.replacement);
+      this.savedGroup = group;
       log.notice('DB saved on disk');
       this.parts.onSaved();
       return true;

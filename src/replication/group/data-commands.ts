@@ -1,7 +1,7 @@
 /**
  * Admits the commands of a group's master. A data command reads or writes the data set, directly or in a
  * script or transaction. It runs only while the group can confirm it, and its output is held until then.
- * Otherwise it waits unexecuted for `synchronous-timeout`, and then gets NOREPLICAS. Its connection is
+ * Otherwise, and as soon as acknowledgments stall, it waits unexecuted, so that a pop cannot be lost. It waits for `synchronous-timeout`, and then gets NOREPLICAS. Its connection is
  * closed after that, because most clients ask the Sentinels for the master only when they connect.
  */
 import type { Args } from '../../resp/args.js';
@@ -18,8 +18,6 @@ export interface DataCommandsParts {
   readonly clock: Clock;
   readonly config: Config;
   readonly pauses: PausesApi;
-  /** Why the master does not serve. */
-  reason(): string;
   /** Whether two other members could serve now, while this master needs a long fetch. */
   isWorthReplacing(): boolean;
 }
@@ -29,6 +27,8 @@ const CHANGES_ROLE = new Set(['replicaof', 'slaveof']);
 /** The transaction's writes would reach neither the old master's stream nor the new one's. */
 const MIXED =
   'ERR A member of a synchronous group cannot run REPLICAOF in one transaction with data commands';
+
+const NOT_CONFIRMED = 'NOREPLICAS The synchronous group cannot confirm commands now.';
 
 export function isDataCommand(command: Command): boolean {
   return (command.bits & DATA) !== 0 || command.has(RUNS_SCRIPT);
@@ -40,6 +40,7 @@ export class DataCommands implements GroupGate {
   /** Since when each client has waited. The rest of its pipeline does not wait again. */
   private readonly waits = new Map<Client, number>();
   private refused: Client[] = [];
+  private readonly pausedReaders = new Set<Client>();
 
   constructor(private readonly parts: DataCommandsParts) {}
 
@@ -61,7 +62,7 @@ export class DataCommands implements GroupGate {
 
   refusal({ name, transaction }: Client, command: Command): string | undefined {
     if (command.has(Trait.HealthCheck) && name.startsWith('sentinel-'))
-      return this.parts.isWorthReplacing() ? this.error : undefined;
+      return this.parts.isWorthReplacing() ? NOT_CONFIRMED : undefined;
     if (transaction === undefined || (transaction.bits & CommandBit.Admin) === 0) return undefined;
     if (!command.has(Trait.RunsTransaction)) return undefined;
     const queued = transaction.queue.map((each) => each.command);
@@ -72,13 +73,20 @@ export class DataCommands implements GroupGate {
 
   admit(client: Client, command: Command, args: Args): 'run' | 'postponed' | { error: string } {
     if (!touchesData(client, command, args)) return 'run';
-    const { held } = this;
+    const { pauses } = this.parts;
     // A client that is blocked on keys cannot also be postponed.
     const canWait = client.blockedBy === undefined;
+    if (canWait && this.held?.isStalled) this.suspend();
+    const { held } = this;
     if (held === undefined)
       return canWait && this.mayWait(client) ? 'postponed' : this.refuse(client);
     // A read's PING would move the offset for which a failover or a shutdown waits.
-    if (canWait && this.parts.pauses.isPaused('writes')) return 'postponed';
+    const isHandingOver =
+      pauses.isPaused('writes') && (pauses.has('failover') || pauses.has('shutdown'));
+    if (canWait && isHandingOver) {
+      this.pausedReaders.add(client);
+      return 'postponed';
+    }
     held.markCommand(client);
     return 'run';
   }
@@ -91,6 +99,14 @@ export class DataCommands implements GroupGate {
       else isAnyDue ||= !this.mayWait(client);
     }
     if (isAnyDue) this.parts.pauses.release();
+    for (const client of this.pausedReaders)
+      if (!isPostponed(client)) this.pausedReaders.delete(client);
+  }
+
+  /** The server becomes a replica, on which these commands must not run. */
+  closePostponed(): void {
+    for (const client of [...this.waits.keys(), ...this.pausedReaders])
+      if (isPostponed(client)) client.close(true);
   }
 
   /** Called at the end of a turn, when the rest of a pipeline has been refused too. */
@@ -112,12 +128,12 @@ export class DataCommands implements GroupGate {
 
   private refuse(client: Client): { error: string } {
     if (this.refused.at(-1) !== client) this.refused.push(client);
-    return { error: this.error };
+    return { error: NOT_CONFIRMED };
   }
+}
 
-  private get error(): string {
-    return `NOREPLICAS The synchronous group cannot confirm commands. ${this.parts.reason()}`;
-  }
+function isPostponed({ blockedBy, closed }: Client): boolean {
+  return !closed && blockedBy?.kind === 'pause';
 }
 
 /** A command that MULTI only queues touches nothing yet. */

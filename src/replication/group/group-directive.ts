@@ -1,12 +1,17 @@
 /** Applies `synchronous-group`: makes the server a member of a group, at startup or by CONFIG SET. */
 import type { Disk } from '../../formats/disk.js';
+import { GroupFile, GroupFileError } from '../../formats/group-file.js';
+import { type GroupSeat, seatText } from '../../formats/group-seat.js';
 import { onDemand } from '../../platform/on-demand.js';
 import type { Config } from '../../server/config/config.js';
-import { type GroupSeat, groupConflict, seatText } from '../../server/config/types/group.js';
+import { groupConflict, weakSetting } from '../../server/config/types/group.js';
 import { LoadError } from '../../server/startup-errors.js';
-import { GroupFile, GroupFileError } from './group-file.js';
 import { Member } from './member.js';
 import type { MemberParts } from './parts.js';
+
+const NOT_DURABLE =
+  'It acknowledges writes that are not on its disk, so a crash of two members can lose them, and after a crash ' +
+  "of its own it cannot serve until it has synced. A member's defaults are 'appendonly yes' and 'appendfsync always'.";
 
 export class GroupDirective {
   /** Undefined without the directive. */
@@ -20,26 +25,29 @@ export class GroupDirective {
     private readonly parts: MemberParts,
     disk: Disk | undefined,
   ) {
-    this.file = disk && new GroupFile(disk, parts.config);
+    this.file = disk && new GroupFile(disk, () => parts.config.values.dir);
   }
 
   /** Called before the data is loaded. @throws LoadError if group.conf does not fit the directive */
   open(): void {
-    const { config, log, role } = this.parts;
+    const { config, log, restart, role } = this.parts;
     const group = config.values['synchronous-group'];
     this.isStarting = true;
     try {
       if (group === null) this.file?.expectNoMember();
-      else this.member = this.makeMember(group);
+      else this.install(this.makeMember(group));
     } catch (error) {
       if (!(error instanceof GroupFileError)) throw error;
       log.warning(error.message);
       throw new LoadError(error.message, undefined);
     }
-    if (this.member === undefined || role.isReplica) return;
+    const { member } = this;
+    if (member === undefined) return;
+    restart.onDamage = () => (member.own.setMark(undefined) ? undefined : member.fileError);
+    if (role.isReplica) return;
     // The load then keeps the expired keys and the replication ID.
     role.start();
-    this.member.lead();
+    member.lead();
   }
 
   /** Called when the data has been loaded. */
@@ -56,19 +64,50 @@ export class GroupDirective {
   }
 
   applyConfig(config: Config): void {
+    const { appendOnly } = this.parts.persistence;
+    const awaitsAof = () =>
+      config.values['synchronous-group'] !== null &&
+      this.member === undefined &&
+      config.values.appendonly &&
+      appendOnly.file.state !== 'on';
     config.onChange(['replica-read-only', 'replica-ignore-maxmemory'], groupConflict);
     config.onChange(['dir'], () =>
       this.member === undefined ? undefined : 'a member of a synchronous group must keep its dir',
     );
-    config.onChange(['synchronous-group'], (values) => {
-      const group = values['synchronous-group'];
-      const current = this.member?.group ?? null;
-      if (seatText(group) === seatText(current)) return undefined;
-      if (this.isStarting) return 'the server is starting';
-      if (this.parts.propagation.isInUnit) return "can't be set in a transaction";
-      if (group?.name === current?.name) return 'a member keeps its seat and size';
-      return groupConflict(values) ?? this.change(group);
-    });
+    config.onChange(
+      ['synchronous-group'],
+      (values) => {
+        const group = values['synchronous-group'];
+        if (seatText(group) === seatText(this.member?.group ?? null)) return undefined;
+        const refusal = this.refusal(group);
+        if (refusal !== undefined) return refusal;
+        if (!awaitsAof() || !appendOnly.isOn) return this.change(group);
+        // A member could acknowledge nothing meanwhile, so the server goes on as it is.
+        return appendOnly
+          .completion()
+          .then((failure) => failure ?? this.refusal(group) ?? this.change(group));
+      },
+      awaitsAof,
+    );
+  }
+
+  private refusal(group: GroupSeat | null): string | undefined {
+    const { config, persistence, propagation } = this.parts;
+    if (this.isStarting) return 'the server is starting';
+    if (persistence.dataLoading.isActive) return 'the server is loading';
+    if (propagation.isInUnit) return "can't be set in a transaction, or while a script runs";
+    if (group?.name === this.member?.group.name) return 'a member keeps its seat and size';
+    return groupConflict(config.values);
+  }
+
+  private install(member: Member | undefined): void {
+    const { config, log, persistence, turn } = this.parts;
+    this.member = member;
+    persistence.appendOnly.file.serveGroup(member !== undefined);
+    persistence.diskErrors.setMemberFault(undefined);
+    turn.schedule();
+    const weak = member && this.file && weakSetting(config.values);
+    if (weak) log.warning(`This member has '${weak}'. ${NOT_DURABLE}`);
   }
 
   /** A GroupFileError becomes the error of CONFIG SET, so it must come before any change. */
@@ -77,9 +116,11 @@ export class GroupDirective {
     const next = group === null ? undefined : this.makeMember(group);
     if (next === undefined) this.file?.remove();
     const isMaster = config.values.replicaof === null;
-    this.member?.resign(next === undefined);
-    if (this.member !== undefined) next?.succeed(this.member);
-    this.member = next;
+    const last = this.member;
+    // This comes first, because it fsyncs what the held output shows.
+    this.install(next);
+    last?.resign(next === undefined);
+    if (last !== undefined) next?.succeed(last);
     applier.ackLimit = Number.POSITIVE_INFINITY;
     if (next === undefined) {
       log.warning('This server has left its synchronous group. Its replication is asynchronous.');
@@ -92,7 +133,7 @@ export class GroupDirective {
       `This server has seat ${next.group.seat} in the synchronous group ${next.group.name}.`,
     );
     next.isRunning = true;
-    if (role.mayHaveOwnWrites) applier.losePosition();
+    if (role.mayHaveOwnWrites) applier.losePosition(false);
     // The replicas must join, and so must this server.
     link.drop();
     if (!isMaster) return;
@@ -105,6 +146,10 @@ export class GroupDirective {
 
   /** @throws GroupFileError */
   private makeMember(group: GroupSeat): Member {
-    return new (onDemand(Member))(this.parts, group, this.file, this.file?.promiseIn(group) ?? 0);
+    const { config, persistence } = this.parts;
+    const saved = this.file?.savedIn(group);
+    // In 0.10.0 a member had no AOF by default, so any that it has may be from long ago.
+    persistence.loading.loadsLaterRdb = saved?.version === 1 && config.isImplied('appendonly');
+    return new (onDemand(Member))(this.parts, group, this.file, saved);
   }
 }

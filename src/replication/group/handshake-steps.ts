@@ -1,7 +1,8 @@
 /** What a member adds to the replication handshake: a join as a replica, or a fetch as the master. */
+
+import type { GroupSeat } from '../../formats/group-seat.js';
 import { encodeRequest } from '../../resp/encode-request.js';
 import type { Log } from '../../server/api/log.js';
-import type { GroupSeat } from '../../server/config/types/group.js';
 import type { GroupOutcome, GroupStep } from '../replica/handshake.js';
 import { formatFetch, formatJoin, type JoinRequest, parseAnswer } from './state/messages.js';
 import type { Goal, OwnState } from './state/own-state.js';
@@ -12,7 +13,7 @@ export interface JoinParts {
   readonly own: OwnState;
   readonly runId: string;
   readonly isFailover: boolean;
-  /** Why the last promise could not be saved. */
+  /** Why group.conf could not be written. */
   fileError(): string | undefined;
   /** The other server has answered as a master of this group. */
   onAnswered(): void;
@@ -53,9 +54,9 @@ export class Join extends Step {
   request(): Buffer {
     const { accepted, isFailover } = this;
     const { fileError, group, own, runId } = this.parts;
-    const { hasKeys, isIntact, position, promise } = own;
-    const report = { canSave: fileError() === undefined, hasKeys, isIntact, position, promise };
-    const text = formatJoin({ ...group, ...report, accepted, isFailover, runId });
+    const { hasKeys, id, isIntact, position, promise } = own;
+    const report = { canSave: fileError() === undefined, hasKeys, id, isIntact, position, promise };
+    const text = formatJoin({ ...group, ...report, accepted, isFailover, knowsIds: true, runId });
     return encodeRequest('REPLCONF', 'group-join', text);
   }
 
@@ -74,7 +75,7 @@ export class Join extends Step {
       this.accepted = answer.term;
       return 'again';
     }
-    if (answer.kind === 'admit') this.goal = own.admit(answer.position);
+    if (answer.kind === 'admit') this.goal = own.admit(answer.position, answer.id);
     if (this.goal === undefined)
       return { refusal: fileError() ?? `The master's answer ${line} is behind this member.` };
     log.notice(`Admitted to term ${this.goal.position.term} of the synchronous group.`);

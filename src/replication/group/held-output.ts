@@ -41,6 +41,8 @@ interface Batch {
 
 /** While more of the stream than this is unconfirmed, each client's further commands wait. */
 const WINDOW_BYTES = 4 * 1024 * 1024;
+/** After this long without progress, a command that runs now would probably not be confirmed. */
+const STALL_MS = 250;
 const NONE = -1;
 
 export class HeldOutput {
@@ -51,6 +53,8 @@ export class HeldOutput {
   private commandOffset = NONE;
   private batchedOffset: number;
   private confirmed: number;
+  /** When `confirmed` last grew. */
+  private progressMs = 0;
   /** The latest offset that has waited too long. */
   private overdue = NONE;
   private slowed: Client[] = [];
@@ -99,8 +103,11 @@ export class HeldOutput {
   /** Releases the output that needs no more than the offset `confirmed`. */
   release(confirmed: number): void {
     const { batches } = this;
-    const { history } = this.parts;
-    this.confirmed = Math.max(this.confirmed, confirmed);
+    const { clock, history } = this.parts;
+    if (confirmed > this.confirmed) {
+      this.confirmed = confirmed;
+      this.progressMs = clock.monotonicNow();
+    }
     while (!batches.isEmpty() && batches.peekFront()!.offset <= confirmed)
       this.releaseBatch(batches.shift()!);
     if (confirmed >= this.overdue) this.overdue = NONE;
@@ -121,6 +128,13 @@ export class HeldOutput {
   sample(): void {
     this.recentWaitMicros = this.unsampledMicros / (this.unsampledWaits || 1);
     this.unsampledWaits = this.unsampledMicros = 0;
+  }
+
+  /** Whether an offset has waited for some time, in which no other has been confirmed. */
+  get isStalled(): boolean {
+    const atMs = this.batches.peekFront()?.atMs;
+    if (atMs === undefined) return false;
+    return this.parts.clock.monotonicNow() - Math.max(atMs, this.progressMs) >= STALL_MS;
   }
 
   /** Whether an offset has waited too long, and is still unconfirmed. Its clients may be gone. */

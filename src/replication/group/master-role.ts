@@ -4,21 +4,24 @@
  * Rule 1: without a term, the server acts as a replica without a link (`Role.standBy`). It then expires
  * and evicts nothing, keeps its replication ID, and the stream refuses whatever would be appended.
  */
+
+import type { GroupSeat } from '../../formats/group-seat.js';
 import { encodeRequest } from '../../resp/encode-request.js';
 import { ClientFlag } from '../../server/api/client.js';
 import { Trait } from '../../server/api/traits.js';
 import type { Client } from '../../server/clients/client.js';
-import type { GroupSeat } from '../../server/config/types/group.js';
 import { ServerGate } from '../../server/execution/gate.js';
 import { DataCommands, isDataCommand } from './data-commands.js';
 import { HeldOutput } from './held-output.js';
 import { MemberLink } from './member-link.js';
+import { NO_OFFSET } from './own-files.js';
 import type { MemberParts } from './parts.js';
-import { explain } from './state/explain.js';
+import { explain, LAST_RESORT, needsAbsent } from './state/explain.js';
 import type { JoinRequest } from './state/messages.js';
 import type { OwnState } from './state/own-state.js';
 import { type Seat, TermRules } from './state/term-rules.js';
 
+const ID_BYTES = 8;
 const PING = encodeRequest('ping');
 /** A refused server tries again within a second, so an older refusal has been resolved. */
 const REFUSAL_MS = 3000;
@@ -26,6 +29,14 @@ const REFUSAL_MS = 3000;
 const LAG_SECONDS = 3;
 const UNDOES_RESTORE =
   "That data supersedes this server's. If you meant to restore a backup, do that with the mode switched off: see docs/synchronous-groups.md.";
+
+/** What the master needs to know of its own files. */
+export interface MasterFiles {
+  /** Rule 11: the greatest offset whose output it may release, as far as its own disk is concerned. */
+  limit(): number;
+  /** Why the last write of group.conf has failed. */
+  fileError(): string | undefined;
+}
 
 export class MasterRole {
   readonly rules: TermRules<MemberLink>;
@@ -39,13 +50,16 @@ export class MasterRole {
   /** The stream's offset at the last calls of `keepAlive`, oldest first. */
   private readonly pastOffsets: number[] = new Array(LAG_SECONDS).fill(0);
   private cronMs: number;
+  /** `files.limit` at the end of the last turn. */
+  private ownLimit = NO_OFFSET;
+  /** Whether it expects its commands to be confirmed. Unlike `commands.isServing`, this outlasts a short stall. */
+  private isWorking = false;
 
-  /** @param fileError why the last promise could not be saved */
   constructor(
     private readonly parts: MemberParts,
     group: GroupSeat,
     own: OwnState,
-    private readonly fileError: () => string | undefined,
+    private readonly files: MasterFiles,
   ) {
     this.cronMs = parts.clock.monotonicNow();
     this.rules = new TermRules(group, own, {
@@ -53,10 +67,10 @@ export class MasterRole {
       endTerm: (why) => this.endTerm(why),
       fetch: (source) => this.fetch(source),
       ping: () => this.ping(),
+      makeId: () => parts.randomHex(ID_BYTES),
     });
     this.commands = new DataCommands({
       ...parts,
-      reason: () => this.reason,
       isWorthReplacing: () =>
         parts.link.state === 'sync' &&
         this.rules.seats.filter(({ report }) => report.isIntact).length === 2,
@@ -73,7 +87,10 @@ export class MasterRole {
       this.held?.releaseAll();
       this.hold(undefined);
       for (const { link } of this.rules.waiting) link.close();
-    } else if (this.held !== undefined) this.rules.endTerm('This server has a new role.');
+    } else {
+      if (this.held !== undefined) this.rules.endTerm('This server has a new role.');
+      this.commands.closePostponed();
+    }
     if (this.rules.term === 0) this.rules.stop();
     gate.set(ServerGate.Grouped, false);
     pauses.end('group');
@@ -104,7 +121,7 @@ export class MasterRole {
   private note(text: string): void {
     const { clock, log } = this.parts;
     // Without service, it is logged as part of the reason.
-    if (this.commands.isServing && this.recentRefusal === undefined) log.warning(text);
+    if (this.isWorking && this.recentRefusal === undefined) log.warning(text);
     this.refusal = { text, atMs: clock.monotonicNow() };
   }
 
@@ -121,8 +138,13 @@ export class MasterRole {
     const link = this.links.get(client);
     if (link === undefined) return;
     this.rules.acknowledge(link, offset);
-    this.held?.release(this.rules.confirmed);
+    this.release();
     this.parts.turn.schedule();
+  }
+
+  /** Rule 11: output needs both another member's acknowledgment and the master's own. */
+  private release(): void {
+    this.held?.release(Math.min(this.rules.confirmed, this.ownLimit));
   }
 
   forget(client: Client): void {
@@ -141,13 +163,16 @@ export class MasterRole {
     commands.closeRefused();
     // A suspended script has changes that are not in the stream yet.
     if (!this.parts.propagation.isInUnit) this.held?.closeBatch();
+    if (this.held !== undefined) this.ownLimit = this.files.limit();
     // A message may show nothing that is unconfirmed.
-    this.held?.release(rules.confirmed);
+    this.release();
     if (mayStep) rules.step();
     const { held } = this;
-    const canServe = held !== undefined && !held.isOverdue && rules.seats.some(acknowledges);
+    this.isWorking =
+      held?.isOverdue === false && this.ownLimit !== NO_OFFSET && rules.seats.some(acknowledges);
+    const canServe = this.isWorking && !held!.isStalled;
     if (canServe === commands.isServing) return;
-    if (canServe) commands.serve(held);
+    if (canServe) commands.serve(held!);
     else commands.suspend();
   }
 
@@ -168,12 +193,15 @@ export class MasterRole {
     this.pastOffsets.push(this.parts.history.offset);
     this.pastOffsets.shift();
     for (const link of [...this.links.values()]) link.keepAlive(() => this.reason);
-    const reason = this.commands.isServing ? undefined : this.reason;
+    const reason = this.isWorking ? undefined : this.reason;
     if (reason === this.logged) return;
     this.logged = reason;
     const { log } = this.parts;
     if (reason === undefined) log.notice('The synchronous group serves again.');
-    else log.warning(`The synchronous group does not serve. ${reason}`);
+    else {
+      const advice = needsAbsent(this.rules) ? ` ${LAST_RESORT}` : '';
+      log.warning(`The synchronous group does not serve. ${reason}${advice}`);
+    }
   }
 
   /** The members that keep up with the stream. */
@@ -183,7 +211,7 @@ export class MasterRole {
 
   /** For reports. An idle master would still run a command, because none of its offsets is overdue yet. */
   get serves(): boolean {
-    return this.commands.isServing && this.acknowledging > 0;
+    return this.isWorking && this.acknowledging > 0;
   }
 
   stateOf(seat: Seat<MemberLink>): 'acknowledging' | 'lagging' | 'syncing' | 'waiting' | 'silent' {
@@ -196,10 +224,14 @@ export class MasterRole {
 
   /** Whom the master waits for, and why. */
   get reason(): string {
+    const { diskErrors } = this.parts.persistence;
+    const fileError = this.files.fileError();
+    if (this.ownLimit < this.rules.confirmed)
+      return `The master waits for its own disk. ${fileError ?? diskErrors.fault ?? ''}`.trimEnd();
     const outsiders = [...this.parts.replicas.all()]
       .filter(({ client }) => !this.isMember(client))
       .map(({ name }) => `Replica ${name} is not a member.`);
-    const errors = [this.fetchError, this.fileError(), this.recentRefusal];
+    const errors = [this.fetchError, fileError, this.recentRefusal];
     return explain(this.rules, [...errors, ...outsiders]);
   }
 
@@ -216,6 +248,7 @@ export class MasterRole {
     const { term } = this.rules;
     this.parts.promote();
     this.pastOffsets.fill(0);
+    this.ownLimit = NO_OFFSET;
     const resumeInput = (client: Client) => clients.resumeLater(client);
     const ping = () => void this.ping();
     this.hold(new HeldOutput({ clock, counters, history, ping, resumeInput }));
@@ -223,9 +256,11 @@ export class MasterRole {
   }
 
   private endTerm(why: string): void {
-    const { clients, log, propagation, role } = this.parts;
+    const { clients, log, propagation, role, watches } = this.parts;
     const held = this.held!;
-    held.release(this.rules.confirmed);
+    this.release();
+    // Other masters may change any key before this one has a term again.
+    watches.breakAll();
     // The rest of a read that runs in slices could not be confirmed.
     for (const client of clients.all()) {
       const { command, kind } = client.blockedBy ?? {};
@@ -234,6 +269,7 @@ export class MasterRole {
     const closed = held.abandon();
     this.hold(undefined);
     this.commands.suspend();
+    this.isWorking = false;
     propagation.propagatePending();
     role.standBy();
     this.parts.onRole();

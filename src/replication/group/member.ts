@@ -5,19 +5,20 @@
  *     as a replica    joins its master before PSYNC (handshake-steps.ts), and acknowledges after each turn
  *     as the master   seeks a term, and holds output until another member has it (master-role.ts)
  */
+
+import { type GroupFile, GroupFileError, type Saved } from '../../formats/group-file.js';
 import type { GroupRecord } from '../../formats/group-record.js';
+import type { GroupSeat } from '../../formats/group-seat.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Client } from '../../server/clients/client.js';
-import { NONE_HELD } from '../../server/clients/turn.js';
-import type { GroupSeat } from '../../server/config/types/group.js';
 import type { GroupStep } from '../replica/handshake.js';
-import { type GroupFile, GroupFileError } from './group-file.js';
 import { Fetch, Join, type Step } from './handshake-steps.js';
 import { MasterRole } from './master-role.js';
+import { NO_OFFSET, OwnFiles } from './own-files.js';
 import type { MemberParts } from './parts.js';
 import { type JoinRequest, parseFetch, parseJoin } from './state/messages.js';
 import { OwnState } from './state/own-state.js';
-import type { Position } from './state/position.js';
+import { areStrangers, type Position } from './state/position.js';
 
 const MALFORMED = 'The request is malformed, or from a release that this one cannot work with.';
 const OTHER_DATA = new ReplyError('GROUP This server is not at the position that the fetch names.');
@@ -28,16 +29,15 @@ const MEANT_OFF =
 
 export class Member {
   readonly own: OwnState;
+  readonly files: OwnFiles;
   /** Set while the server reports the role `master`. */
   asMaster: MasterRole | undefined = undefined;
-  /** Why the last promise could not be saved. */
+  /** Why the last write of group.conf has failed. */
   fileError: string | undefined = undefined;
   /** The group's part in the latest handshake with a master, or with the source of a fetch. */
   private step: Step | undefined = undefined;
   /** The connections of masters that fetch from this member, and the position that each expects. */
   private readonly fetchers = new WeakMap<Client, Position>();
-  /** The record of the data in another group. It is kept, in case the name is a typing error. */
-  private foreign: GroupRecord | undefined = undefined;
   /** From the end of the startup to the shutdown. */
   isRunning = false;
 
@@ -46,34 +46,39 @@ export class Member {
     private readonly parts: MemberParts,
     readonly group: GroupSeat,
     private readonly file: GroupFile | undefined,
-    promise: number,
+    saved: Saved | undefined,
   ) {
     const { history, keyspace } = parts;
     this.own = new OwnState(
       {
-        savePromise: (term) => this.savePromise(term),
+        save: (state) => this.save(state),
         offset: () => history.offset,
         hasKeys: () => keyspace.databases.some(({ size }) => size > 0),
       },
-      promise,
+      saved,
     );
+    this.files = new OwnFiles(parts, this.own);
   }
 
   /** Takes its position from the files that have been loaded. */
   restore(): void {
+    const { restart } = this.parts;
+    this.placeLoaded();
+    this.own.trustMark(restart.source === 'aof' ? 'aof' : 'rdb');
+  }
+
+  private placeLoaded(): void {
     const { applier, history, restart, stream } = this.parts;
     const { group: record, position } = restart;
-    if (record?.name !== this.group.name) {
-      this.foreign = record;
-      return;
-    }
-    const isExact = position?.offset === record.offset;
+    if (!this.isOwnRecord(record)) return;
+    const offset = record.position?.offset ?? 0;
+    const isExact = position?.offset === offset;
     // Without group.conf, the commands after the record may be from outside the group.
     if (!isExact && this.own.isBlank) return;
-    this.own.term = record.term === 0 ? undefined : record.term;
+    this.own.place(record.position, record.id);
     if (isExact) return;
     // The record is a lower bound. Under a new ID, no partial resync relies on it.
-    history.offset = record.offset;
+    history.offset = offset;
     history.renew();
     stream.reset();
     applier.keepPosition(0);
@@ -81,25 +86,38 @@ export class Member {
 
   /** Takes its position from the member that CONFIG SET replaces, which may have had a mistyped name. */
   succeed({ record }: Member): void {
-    if (record?.name !== this.group.name) this.foreign = record;
-    else this.own.term = (record.offset === this.parts.history.offset && record.term) || undefined;
+    if (!this.isOwnRecord(record)) return;
+    const { id, position } = record;
+    this.own.place(position?.offset === this.parts.history.offset ? position : undefined, id);
+  }
+
+  /** Keeps the record of another group for the data files. */
+  private isOwnRecord(record: GroupRecord | undefined): record is GroupRecord {
+    if (record !== undefined && this.isOwnGroup(record)) return true;
+    this.own.lineage = { kind: 'outside', record };
+    return false;
+  }
+
+  private isOwnGroup({ id, name }: Pick<GroupRecord, 'id' | 'name'>): boolean {
+    return name === this.group.name && !areStrangers(id, this.own.id);
   }
 
   /** What the data files record, so that `restore` can find the position. */
   get record(): GroupRecord | undefined {
     const { group, own } = this;
     own.advance();
-    const { term } = own;
-    if (term === 0) return this.foreign;
-    return { name: group.name, term: term ?? 0, offset: term ? this.parts.history.offset : 0 };
+    const { id, lineage } = own;
+    if (lineage.kind === 'outside') return lineage.record;
+    return { name: group.name, id, position: lineage.kind === 'term' ? own.position : undefined };
   }
 
-  private savePromise(term: number): boolean {
+  private save(state: Saved): boolean {
     try {
-      this.file?.save(this.group, term);
+      this.file?.save(this.group, state);
       this.fileError = undefined;
     } catch (error) {
       if (!(error instanceof GroupFileError)) throw error;
+      if (error.message !== this.fileError) this.parts.log.warning(error.message);
       this.fileError = error.message;
     }
     return this.fileError === undefined;
@@ -109,7 +127,10 @@ export class Member {
 
   /** The server has become the master. */
   lead(): void {
-    this.asMaster = new MasterRole(this.parts, this.group, this.own, () => this.fileError);
+    this.asMaster = new MasterRole(this.parts, this.group, this.own, {
+      limit: () => this.limit(),
+      fileError: () => this.fileError,
+    });
   }
 
   /** The server is about to become a replica, or to leave the group. */
@@ -132,7 +153,7 @@ export class Member {
   private take(client: Client, request: JoinRequest): string | undefined {
     const { call, config, lead, log } = this.parts;
     if (!call.canBlock) return 'A join cannot be part of a transaction.';
-    const isFailover = request.isFailover && request.name === this.group.name;
+    const isFailover = request.isFailover && this.isOwnGroup(request);
     if (isFailover && this.asMaster === undefined && this.isSettled) {
       lead();
       log.notice(`MASTER MODE enabled (failover request from seat ${request.seat})`);
@@ -166,11 +187,9 @@ export class Member {
     return new ReplyError("NOMASTERLINK Can't SYNC while the synchronous group has no term");
   }
 
-  /** Whether clients wait for this replica's full sync, so that it must not be delayed. */
+  /** Whether this replica is a member, whose full sync must not be delayed. */
   isAwaited(client: Client): boolean {
-    const { asMaster } = this;
-    if (this.fetchers.has(client)) return true;
-    return asMaster?.isMember(client) === true && !asMaster.commands.isServing;
+    return this.fetchers.has(client) || this.asMaster?.isMember(client) === true;
   }
 
   // ---- the link to the master, or to the source of a fetch
@@ -204,17 +223,18 @@ export class Member {
   /** The link is about to come up. */
   synced(isFull: boolean): void {
     const goal = this.step?.goal;
-    this.foreign = undefined;
     this.own.follow(goal, isFull);
     this.parts.applier.ackLimit = goal === undefined ? Number.POSITIVE_INFINITY : 0;
   }
 
-  /** The data has diverged, or is being replaced. That counts as a restart. */
-  lostPosition(): void {
+  /** The data has diverged, or a sync is about to replace it. */
+  lostPosition(isReplaced: boolean): void {
     const { asMaster } = this;
-    const { link } = this.parts;
-    this.foreign = undefined;
-    this.own.lose();
+    const { link, watches } = this.parts;
+    this.own.lose(isReplaced);
+    this.files.forget();
+    // A snapshot may bring a watched key, which no observer sees.
+    watches.breakAll();
     // A load that was about to start may outlive its link.
     if (asMaster?.held !== undefined) asMaster.rules.endTerm('The data has been replaced.');
     if (link.state === 'handshake') link.drop();
@@ -229,26 +249,26 @@ export class Member {
 
   // ---- the end of a turn
 
-  /** Called before the AOF is written, which records the position. */
+  /** Called before the AOF is written, which records the position. The acknowledgment leaves after that. */
   endTurn(): void {
-    this.own.advance();
-    this.asMaster?.endTurn(this.isSettled);
+    const { asMaster, own } = this;
+    own.advance();
+    if (asMaster !== undefined) asMaster.endTurn(this.isSettled && own.saveMark());
+    else this.acknowledge();
   }
 
-  /**
-   * Acknowledges what a replica has applied in this turn, or with `appendfsync always` what it has fsynced.
-   * @param heldFrom the result of writing the AOF
-   */
-  acknowledge(heldFrom: number): void {
-    const { own } = this;
-    const { applier, config, history, persistence } = this.parts;
-    if (this.asMaster !== undefined || !own.isIntact || own.goal !== undefined) return;
-    if (applier.ackLimit === history.offset) return;
-    const { appendfsync, appendonly } = config.values;
-    const isOnDisk = heldFrom === NONE_HELD && persistence.appendOnly.file.state === 'on';
-    if (appendonly && appendfsync === 'always' && !isOnDisk) return;
-    applier.ackLimit = history.offset;
+  private acknowledge(): void {
+    const { applier, link } = this.parts;
+    if (link.state !== 'connected' || this.own.goal !== undefined) return;
+    const limit = this.limit();
+    if (limit <= applier.ackLimit) return;
+    applier.ackLimit = limit;
     applier.acknowledge();
+  }
+
+  /** Rule 11: the greatest offset that it may acknowledge. */
+  private limit(): number {
+    return this.isRunning && this.own.isIntact ? this.files.limit() : NO_OFFSET;
   }
 
   /** Whether the data is whole and at its offset, so that the role may change. */

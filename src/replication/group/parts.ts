@@ -11,6 +11,7 @@ import type { Config } from '../../server/config/config.js';
 import type { Execution } from '../../server/execution/execution.js';
 import type { Gate } from '../../server/execution/gate.js';
 import type { Propagation } from '../../server/propagation/propagation.js';
+import type { Watches } from '../../server/transactions/watches.js';
 import type { ReplicationCounters } from '../counters.js';
 import type { Failover } from '../failover.js';
 import type { History } from '../history.js';
@@ -44,6 +45,8 @@ export interface MemberParts {
   readonly runId: string;
   readonly stream: ReplicationStream;
   readonly turn: Turn;
+  readonly watches: Pick<Watches, 'breakAll'>;
+  randomHex(bytes: number): string;
   /** REPLICAOF NO ONE */
   lead(): void;
   /** Makes the server produce its own stream, under a new replication ID. */

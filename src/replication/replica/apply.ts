@@ -74,7 +74,7 @@ export class StreamApplier implements RequestRunner {
   /** Called when the master connects or disconnects, and when the position becomes invalid. */
   onSwitched: () => void = () => {};
   /** Called when the data has diverged from its position, or is about to be replaced. */
-  onPositionLost: () => void = () => {};
+  onPositionLost: (isReplaced: boolean) => void = () => {};
   /** Whether that has happened, and no sync has given the data a position since. */
   hasLostPosition = false;
   /** No greater offset is acknowledged. A member of a synchronous group sets it. */
@@ -126,7 +126,7 @@ export class StreamApplier implements RequestRunner {
   diverge(command: string): void {
     if (this.divergence.isActive) return;
     this.divergence.begin(command);
-    this.losePosition();
+    this.losePosition(false);
   }
 
   /** Whether it is time to reconnect for a full sync after a divergence. */
@@ -152,11 +152,11 @@ export class StreamApplier implements RequestRunner {
     this.onSwitched();
   }
 
-  /** Like `forgetPosition`, because the offset no longer describes the data. */
-  losePosition(): void {
+  /** Like `forgetPosition`, because the offset no longer describes the data, or a sync replaces that. */
+  losePosition(isReplaced: boolean): void {
     this.forgetPosition();
     this.hasLostPosition = true;
-    this.onPositionLost();
+    this.onPositionLost(isReplaced);
   }
 
   /** The master client, while connected. */
@@ -451,7 +451,7 @@ export class StreamApplier implements RequestRunner {
       `Protocol error (${error}) from master ${client.addr}: closing the connection, and requesting ` +
         'a full sync',
     );
-    this.losePosition();
+    this.losePosition(false);
     this.isApplying = true;
     client.close(false);
   }

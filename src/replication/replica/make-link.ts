@@ -52,7 +52,7 @@ export function makeLink(
     ...parts,
     onReplacing() {
       applier.divergence.hasData = false;
-      applier.losePosition();
+      applier.losePosition(true);
       dropReplicas();
     },
   });

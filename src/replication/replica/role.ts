@@ -8,7 +8,8 @@
  *     standBy   a group's master without a term acts as a replica, but its clients see a master.
  *
  * A disconnected replica serves stale data unless `replica-serve-stale-data` is no. Unlike in
- * Redis, a replica that has never had data refuses reads, instead of appearing empty.
+ * Redis, a replica that has never had data refuses reads, instead of appearing empty. So does the
+ * former master of a synchronous group until it has synced, since its data may never be confirmed.
  * Source: `replicationSetMaster`, `replicationUnsetMaster` and `processCommand` in Redis 7.2.
  */
 
@@ -46,6 +47,7 @@ export interface RoleParts {
 
 const LINK_DOWN =
   "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
+const UNCONFIRMED = 'MASTERDOWN This former master has not synced with the new one yet.';
 /** Uses the LOADING code, because clients already retry on it. */
 const NO_DATA = 'LOADING This replica has no data yet: it is waiting for a full sync';
 const UNBLOCKED = new ReplyError(
@@ -62,6 +64,8 @@ export class Role implements ReplicaGate {
   mayHaveOwnWrites = false;
   /** Whether the data set came from a master, even if it is stale or empty. */
   private hasData = false;
+  /** Whether it has been the master of a synchronous group since its last sync. */
+  private isDeposed = false;
 
   constructor(private readonly parts: RoleParts) {
     parts.applier.onSwitched = () => this.switched();
@@ -88,6 +92,7 @@ export class Role implements ReplicaGate {
       'Before turning into a replica, using my own master parameters to synthesize a cached master: ' +
         'I may be able to synchronize with the new master with just a partial transfer.',
     );
+    this.isDeposed = this.isStandby;
     this.demote(false);
   }
 
@@ -138,6 +143,7 @@ export class Role implements ReplicaGate {
   }
 
   private switched(): void {
+    this.isDeposed &&= !this.isConnected;
     if (this.isConnected) this.hasData = true;
     // The data set is about to be replaced. If that fails, there is none.
     else if (this.parts.applier.position === undefined) this.hasData = false;
@@ -155,9 +161,8 @@ export class Role implements ReplicaGate {
     const { commands, config, gate, keyspace } = this.parts;
     const servesOld = config.values['replica-serve-stale-data'];
     const lacksData = this.isReadonly && !this.hasData;
-    const isStale =
-      this.isReplica && !this.isStandby && !this.isConnected && (!servesOld || lacksData);
-    gate.set(ServerGate.Stale, isStale);
+    const isDown = this.isReplica && !this.isStandby && !this.isConnected;
+    gate.set(ServerGate.Stale, isDown && (!servesOld || lacksData || this.isDeposed));
     commands.guard((command) => this.isReadonly && mayWrite(command));
     const isWritable = this.isReplica && !this.isReadonly;
     this.mayHaveOwnWrites ||= isWritable;
@@ -208,7 +213,8 @@ export class Role implements ReplicaGate {
     const { config, gate, isEmpty } = this.parts;
     if (!gate.has(ServerGate.Stale)) return undefined;
     if (!config.values['replica-serve-stale-data']) return LINK_DOWN;
-    return (bits & CommandBit.Readonly) !== 0 && isEmpty() ? NO_DATA : undefined;
+    if ((bits & CommandBit.Readonly) === 0) return undefined;
+    return this.isDeposed ? UNCONFIRMED : isEmpty() ? NO_DATA : undefined;
   }
 
   servesFetch(client: Client): boolean {

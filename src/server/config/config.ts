@@ -55,8 +55,8 @@ export type ChangeHook = (
 interface Hook {
   readonly names: ReadonlySet<DirectiveName>;
   readonly run: ChangeHook;
-  /** Whether the hook is asynchronous. */
-  readonly waits: boolean;
+  /** Whether the hook is asynchronous. A function is asked when the new values have been stored. */
+  readonly waits: boolean | (() => boolean);
 }
 
 /** One name and value of a CONFIG SET, after the lookup and the permission checks. */
@@ -104,6 +104,9 @@ export class Config {
   private readonly mentioned = new Set<DirectiveName>();
   /** The directives whose default `loadDefault` has replaced. */
   private readonly otherDefaults = new Set<DirectiveName>();
+  /** The directives that CONFIG SET has set, and those for which another one `implies` a default. */
+  private readonly chosen = new Set<DirectiveName>();
+  private readonly implied = new Set<DirectiveName>();
   /** The defaults of the server that `emulate` names. */
   private readonly emulated = new Map<DirectiveName, unknown>();
   /** The asynchronous CONFIG SET in progress, if any. */
@@ -164,6 +167,28 @@ export class Config {
     this.otherDefaults.add(name);
     if (!this.mentioned.has(name)) this.store(name, parsed);
     return undefined;
+  }
+
+  /** After the last line: applies the defaults that the directives imply. */
+  loadImplied(): void {
+    this.storeAll(this.impliedBy([...this.mentioned]));
+  }
+
+  /** The settings that these directives imply, for the directives that nobody has set. */
+  private impliedBy(names: readonly DirectiveName[]): Setting[] {
+    const pairs = names.flatMap((name) => {
+      const { implies } = directiveOf(name);
+      return implies === undefined || this.isDefault(name) ? [] : Object.entries(implies);
+    }) as [DirectiveName, string][];
+    for (const [name] of pairs) this.implied.add(name);
+    return pairs
+      .filter(([name]) => this.isImplied(name) && !names.includes(name))
+      .map(([name, text]) => ({ registered: findDirective(name)!, text }));
+  }
+
+  /** Whether a directive has its value only because another one implies that. */
+  isImplied(name: DirectiveName): boolean {
+    return this.implied.has(name) && !this.mentioned.has(name) && !this.chosen.has(name);
   }
 
   /** Whether `load` would accept these arguments. */
@@ -243,7 +268,7 @@ export class Config {
     const directive = directiveOf(name);
     const lines = directive.kind.rewrite(this.stored[name], this.defaultOf(name));
     // Without a line, the replaced default would apply again after a restart.
-    return this.otherDefaults.has(name)
+    return this.otherDefaults.has(name) || this.implied.has(name)
       ? lines.map(({ text }) => ({ text, isNeeded: true }))
       : lines;
   }
@@ -275,7 +300,11 @@ export class Config {
    * @param waits whether the hook is asynchronous
    * @returns a function that removes the hook
    */
-  onChange(names: readonly DirectiveName[], hook: ChangeHook, waits = false): () => void {
+  onChange(
+    names: readonly DirectiveName[],
+    hook: ChangeHook,
+    waits: Hook['waits'] = false,
+  ): () => void {
     const entry: Hook = { names: new Set(names), run: hook, waits };
     this.hooks.push(entry);
     return () => {
@@ -319,12 +348,19 @@ export class Config {
       this.restore(oldStored);
       return { error: refused, changed: [] };
     }
+    const names = settings.map(({ registered }) => registered.primary);
+    const implied = this.impliedBy(names);
+    this.storeAll(implied);
+    settings.push(...implied);
     const due = this.dueHooks(settings, oldStored);
-    const waiting = due.find(({ hook }) => hook.waits);
+    const waiting = due.find(({ hook: { waits } }) =>
+      typeof waits === 'boolean' ? waits : waits(),
+    );
     if (waiting !== undefined && origin.atOnce) {
       this.restore(oldStored);
       return { error: setFailed(waiting.blamed, "can't be set in a transaction"), changed: [] };
     }
+    for (const name of names) this.chosen.add(name);
     const changed = changedNames(settings, oldStored, this.stored);
     const result = this.applyAll(due, before, oldStored, changed);
     if (result instanceof Promise) this.holdUntil(result);

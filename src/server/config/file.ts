@@ -430,6 +430,7 @@ class ConfigReader {
 
   /** Runs the checks that need the complete configuration. */
   private checkWhole(): void {
+    this.config.loadImplied();
     const { values } = this.config;
     if (values.logfile !== '') {
       const path = resolve(values.dir, values.logfile);

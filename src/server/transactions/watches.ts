@@ -98,6 +98,11 @@ export class Watches implements KeyspaceObserver {
     return false;
   }
 
+  /** Fails every watch, because any key may change unseen. */
+  breakAll(): void {
+    for (const watches of this.byKey.values()) for (const watch of watches) this.break(watch);
+  }
+
   // ---- KeyspaceObserver
 
   keyChanged(db: Database, key: Uint8Array): void {

@@ -1,6 +1,6 @@
 /** How a member's data files keep its position, and that other servers' files have no trace of a group. */
 import { expect, test } from 'vitest';
-import { group, type Machine, servers } from './rig.js';
+import { group, type Machine, NO_AOF, servers } from './rig.js';
 
 const AOF = { appendonly: true, appendfsync: 'always' } as const;
 const positionOf = (machine: Machine) =>
@@ -8,7 +8,7 @@ const positionOf = (machine: Machine) =>
 const incrOf = ({ disk }: Machine) => disk.paths().findLast((path) => path.endsWith('.incr.aof'))!;
 
 test.each([
-  ['an RDB file', {}, 'SAVE'],
+  ['an RDB file', NO_AOF, 'SAVE'],
   ['an AOF', AOF, 'PING'],
   ['a rewritten AOF', AOF, 'BGREWRITEAOF'],
   [
@@ -25,7 +25,10 @@ test.each([
   for (const machine of all) machine.dies(false);
   for (const machine of all.toReversed()) {
     await machine.restart();
-    expect([...positionOf(machine), machine.field('group_intact')]).toEqual([...before, '0']);
+    expect([...positionOf(machine), machine.field('group_intact')]).toEqual([
+      ...before,
+      directives === NO_AOF ? '0' : '1',
+    ]);
   }
   expect(await master.ask('GET k')).toBe('"v"');
   expect([master.field('group_term'), master.field('sync_full')]).toEqual(['2', '0']);
@@ -47,7 +50,7 @@ test('a torn AOF gives its last record as the position, and needs a full sync', 
 });
 
 test('files from another group are at zero, and keep their record through a mistyped name', async () => {
-  const { master, second } = await group(2);
+  const { master, second } = await group(2, NO_AOF);
   await second.ask('SAVE');
   const before = positionOf(second);
   master.dies(false);
@@ -66,9 +69,9 @@ test('files from another group are at zero, and keep their record through a mist
 test('the RDB file that FLUSHALL saves claims no position, since the flush is not yet in the stream', async () => {
   const { master } = await group(2, { save: [{ seconds: 3600, changes: 1 }] });
   await master.ask('FLUSHALL');
-  expect(master.disk.text('/dump.rdb')).not.toMatch(/1:orders:1:/);
+  expect(master.disk.text('/dump.rdb')).not.toMatch(/:orders:1:/);
   await master.ask('SAVE');
-  expect(master.disk.text('/dump.rdb')).toMatch(/1:orders:1:/);
+  expect(master.disk.text('/dump.rdb')).toMatch(/2:orders:1:/);
 });
 
 test('reads write to the AOF only once a second', async () => {

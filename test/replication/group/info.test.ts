@@ -15,7 +15,7 @@ test('a master has a line for each other seat', async () => {
 });
 
 test('a member that is cut off is silent, and one that receives a snapshot is syncing', async () => {
-  const { master, release, second, withhold } = await group(3);
+  const { master, release, second, withhold } = await group(3, { 'rdb-key-save-delay': 100_000 });
   withhold();
   await master.shows('group_member2', 'state=silent,intact=1,ip=10.0.0.2,port=6379');
   await master.shows('group_serving', '0');
@@ -37,7 +37,7 @@ test('a member with a full disk lags, and does not count until it has caught up'
 });
 
 test('a member shows that its disk is too full for a snapshot, also while it tries again', async () => {
-  const { master, second, until } = await group(3, { 'repl-diskless-sync-delay': 5 });
+  const { master, second, until } = await group(3, { 'rdb-key-save-delay': 100_000 });
   await second.restart(() => second.wipe());
   await second.logs('Admitted');
   second.disk.freeBytes = 0;
@@ -59,7 +59,7 @@ test('a refusal leaves INFO as soon as the master answers a join', async () => {
 });
 
 test('a refusal also leaves INFO if a serving master admits the member at once', async () => {
-  const { third, until } = await group(3, { 'repl-diskless-sync-delay': 5 });
+  const { third, until } = await group(3, { 'rdb-key-save-delay': 100_000 });
   await third.restart(() => third.wipe());
   expect(await third.ask('CONFIG SET synchronous-group "typo 3 3"')).toBe('+OK');
   await until(() => third.field('master_sync_error')?.includes('in group orders'));

@@ -96,21 +96,43 @@ test('after synchronous-timeout, held clients are closed and a pipeline waits on
   await master.logs('The synchronous group serves again.');
 });
 
-test('CLIENT PAUSE WRITE also pauses reads, so that the offset stands still', async () => {
-  const { master, pass } = await group(2);
+test('CLIENT PAUSE WRITE lets reads through, but a failover does not', async () => {
+  const { master, pass, release, withhold } = await group(2);
   await master.ask('CLIENT PAUSE 60000 WRITE');
+  expect(await master.ask('GET k')).toBe('"v"');
+  await master.ask('CLIENT UNPAUSE');
+  withhold();
+  master.connect().send('INCR n');
+  await pass(0.01);
+  await master.ask('FAILOVER');
   const offset = master.field('master_repl_offset');
   const reader = master.connect().send('GET k');
-  await pass(0.3);
-  expect([reader.replies, master.field('master_repl_offset')]).toEqual([[], offset]);
-  await master.ask('CLIENT UNPAUSE');
   await pass(0.05);
-  expect(reader.replies).toEqual(['"v"']);
+  expect([reader.replies, master.field('master_repl_offset')]).toEqual([[], offset]);
+  release();
+  await master.shows('role', 'slave');
+  await pass(0.1);
+  expect([reader.replies, reader.isClosed]).toEqual([[], true]);
+});
+
+test('no pop runs once acknowledgments have stalled for 250 ms', async () => {
+  const { master, pass, release, withhold } = await group(3);
+  await master.ask('RPUSH jobs a b c');
+  withhold();
+  const early = master.connect().send('BRPOP jobs 1');
+  await pass(0.26);
+  const late = master.connect().send('BRPOP jobs 1');
+  await pass(1);
+  expect(master.field('group_serving')).toBe('1');
+  expect(master.server.info.render(['commandstats'])).toContain('cmdstat_brpop:calls=1,');
+  release();
+  await pass(0.1);
+  expect([...early.replies, ...late.replies]).toEqual(['["jobs" "c"]', '["jobs" "b"]']);
 });
 
 test('a master without a term expires, evicts and appends nothing', async () => {
   const { master, pass, second, third } = await group(3, {
-    appendonly: true,
+    appendfsync: 'everysec',
     'repl-ping-replica-period': 1,
   });
   await master.ask('SET t v PX 500');

@@ -1,6 +1,6 @@
 /** Forming, renaming and dissolving a synchronous group, failovers, and what Sentinels see. */
 import { expect, test } from 'vitest';
-import { group, type Machine, servers } from './rig.js';
+import { group, type Machine, NO_AOF, servers } from './rig.js';
 
 const setSeat = async (machine: Machine, seat: string) =>
   expect(await machine.ask(`CONFIG SET synchronous-group "${seat}"`)).toBe('+OK');
@@ -24,7 +24,7 @@ test('a master that restarts empty while the group is formed does not empty its 
   const { master, second } = await servers(['', 'orders 2 2']);
   await master.ask('SET k v', 'WAIT 1 0');
   master.directives['synchronous-group'] = 'orders 1 2';
-  await master.restart();
+  await master.restart(() => master.wipe());
   await master.logs('The master has no keys, and would delete those of a member.');
   await second.ask('REPLICAOF NO ONE');
   await master.ask('REPLICAOF 10.0.0.2 6379');
@@ -71,7 +71,7 @@ test('a master without a term serves its waiting clients when it leaves the grou
 });
 
 test("a new name makes the present master's data win", async () => {
-  const { all, master, second } = await group(3);
+  const { all, master, second } = await group(3, NO_AOF);
   await master.ask('SAVE', 'SET k newer');
   for (const [i, machine] of all.entries()) {
     if (machine === master) master.directives['synchronous-group'] = 'new 1 3';
@@ -147,7 +147,7 @@ test('a mistyped name that CONFIG SET corrects loses no write', async () => {
 });
 
 test('a master warns when a fetch undoes a restore under the old name', async () => {
-  const { master } = await group(2);
+  const { master } = await group(2, NO_AOF);
   await master.ask('SAVE', 'APPEND k w');
   await master.restart();
   expect(await master.ask('GET k')).toBe('"vw"');
@@ -167,16 +167,17 @@ test('only an intact member hides how long its link has been down', async () => 
 });
 
 test("during a full fetch from two intact members, a master fails only Sentinels' PING", async () => {
-  const { master, second, third, until } = await group(3, { 'rdb-key-save-delay': 500_000 });
+  const { master, second, third, until } = await group(3, {
+    ...NO_AOF,
+    'rdb-key-save-delay': 500_000,
+  });
   await master.ask('MSET a 1 b 2 c 3');
   await master.restart();
   const sentinel = await master.prepared('CLIENT SETNAME sentinel-1-cmd', 'PING');
   await until(() => master.server.replication.link.state === 'sync');
   sentinel.send('PING');
   expect(await master.ask('PING')).toBe('+PONG');
-  expect(sentinel.replies).toEqual([
-    expect.stringMatching(/^-NOREPLICAS .*fetches newer data from seat/),
-  ]);
+  expect(sentinel.replies).toEqual([expect.stringMatching(/^-NOREPLICAS /)]);
   expect(await master.ask('GET k')).toBe('"v"');
   expect(await master.ask('CLIENT SETNAME sentinel-1-cmd', 'PING')).toBe('+PONG');
   expect([second.digest, third.digest]).toEqual([master.digest, master.digest]);
@@ -186,14 +187,14 @@ test.each([
   ['a password', { requirepass: 'p', masterauth: 'p' }],
   ['replica-serve-stale-data no', { 'replica-serve-stale-data': false }],
 ])('an emptied master fetches from a member with %s', async (_, directives) => {
-  const { master } = await servers(['orders 1 2', 'orders 2 2'], directives);
+  const { master } = await servers(['orders 1 2', 'orders 2 2'], { ...NO_AOF, ...directives });
   expect(await master.ask('AUTH p', 'SET k v')).toBe('+OK');
   await master.restart();
   expect(await master.ask('AUTH p', 'GET k')).toBe('"v"');
 });
 
 test('joins and fetches need no more permissions than any replica', async () => {
-  const { all, master } = await group(2, { masteruser: 'default', masterauth: 'p' });
+  const { all, master } = await group(2, { ...NO_AOF, masteruser: 'default', masterauth: 'p' });
   const user = 'ACL SETUSER r on >p +psync +replconf +ping';
   Object.assign(master.directives, { masteruser: 'r' });
   for (const machine of all) await machine.ask(user, 'CONFIG SET masteruser r');

@@ -3,17 +3,19 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { Opened } from '../../support/opened.js';
-import { group, type Machine, servers } from './rig.js';
+import { group, type Machine, NO_AOF, servers } from './rig.js';
 
 const opened = new Opened();
 const JOIN =
   'v=1 name=orders seat=2 size=2 run=r promise=0 term=0 offset=0 known=1 intact=0 keys=0 accepted=0 failover=0 saves=1';
 const joinWith = (from: string, to: string) => `REPLCONF group-join "${JOIN.replace(from, to)}"`;
 
-/** The error, INFO and the log must all have the reason. */
+/** INFO and the log must have the reason. */
 async function expectWaiting(master: Machine, reason: string): Promise<void> {
   await master.logs(reason);
-  expect(await master.ask('CONFIG SET synchronous-timeout 1', 'GET k')).toContain(reason);
+  expect(await master.ask('CONFIG SET synchronous-timeout 1', 'GET k')).toBe(
+    '-NOREPLICAS The synchronous group cannot confirm commands now.',
+  );
   expect(master.field('group_waiting')).toContain(reason);
   await master.ask('CONFIG SET synchronous-timeout 5000');
 }
@@ -150,7 +152,7 @@ test.each<[string, (member: Machine) => unknown, string]>([
   ['is full', ({ disk }) => (disk.freeBytes = 0), 'No space left on device'],
   ['cannot sync', ({ disk }) => (disk.errors = { operations: /^sync/, chance: 1 }), 'error'],
 ])('no term begins while the disk for group.conf %s', async (_, fail, cause) => {
-  const { master, pass, second } = await group(2);
+  const { master, pass, second } = await group(2, NO_AOF);
   await master.ask('SAVE');
   fail(second);
   await master.restart(() => fail(master));
@@ -168,7 +170,7 @@ test.each<[string, (member: Machine) => unknown, string]>([
 });
 
 test('a master says why its fetch fails', async () => {
-  const { master, second } = await group(2);
+  const { master, second } = await group(2, NO_AOF);
   await master.restart(() => (master.disk.freeBytes = 0));
   await expectWaiting(master, 'An attempt to fetch has failed: Write error');
   master.disk.heal();
@@ -223,9 +225,10 @@ describe('group.conf at startup', () => {
 
 test('two members in one dir do not form a group', async () => {
   const dir = opened.folder();
-  const master = await opened.start({ dir, 'synchronous-group': 'orders 1 2' });
+  const master = await opened.start({ dir, ...NO_AOF, 'synchronous-group': 'orders 1 2' });
   const second = await opened.start({
     dir,
+    ...NO_AOF,
     'synchronous-group': 'orders 2 2',
     replicaof: `127.0.0.1 ${master.port}`,
   });

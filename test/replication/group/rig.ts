@@ -12,6 +12,9 @@ import { simulation } from '../simulated.js';
 const STEP_SECONDS = 0.005;
 const PATIENCE_SECONDS = 30;
 
+/** A member with these directives loses its data in a restart, unless it has saved. */
+export const NO_AOF = { appendonly: false } as const;
+
 /** Records what arrives, so that a test can also show that nothing has. */
 class Connection {
   isClosed = false;

@@ -1,8 +1,8 @@
 /** Planted bugs that the simulation must detect. Each breaks one rule of docs/group-design.md. */
 import type { MasterRole } from '../../../src/replication/group/master-role.js';
 import type { Member } from '../../../src/replication/group/member.js';
+import { ZERO } from '../../../src/replication/group/state/position.js';
 import { encodeRequest } from '../../../src/resp/encode-request.js';
-import { NONE_HELD } from '../../../src/server/clients/turn.js';
 import type { Bug } from '../scenario.js';
 import { after, around, type Machine } from './machine.js';
 
@@ -19,6 +19,24 @@ function inMaster(patch: (asMaster: MasterRole, machine: Machine) => void): Bug<
   return inMember((member, machine) => eachMasterRole(member, (each) => patch(each, machine)));
 }
 
+/** Changes the offset that a member may acknowledge. */
+function inLimit(
+  change: (member: Member, limit: number, machine: Machine) => number,
+): Bug<Machine> {
+  return inMember((member, machine) =>
+    around(member.files, 'limit', (limit) => change(member, limit(), machine)),
+  );
+}
+
+/** In a new term, it is enough that all commands are fsynced. */
+function skipsFsyncOfTerm(isMaster: boolean): Bug<Machine> {
+  return inLimit(({ asMaster, own }, limit, { server }) => {
+    const { appended, syncedGroup } = server.appendOnly.file.writer;
+    const skips = (asMaster !== undefined) === isMaster && syncedGroup?.appended === appended;
+    return skips ? own.position!.offset : limit;
+  });
+}
+
 export const groupBugs: Readonly<Record<string, Bug<Machine>>> = {
   intactAfterRestart: inMember((member) =>
     after(member, 'restore', () => (member.own.isIntact = true)),
@@ -28,17 +46,19 @@ export const groupBugs: Readonly<Record<string, Bug<Machine>>> = {
     after(own, 'admit', (goal) => (own.isIntact ||= goal !== undefined)),
   ),
 
-  /** Only the first promise reaches group.conf, so a restart does not make the member blank. */
+  /** Only the promise 1 reaches group.conf, so a restart does not make the member blank. */
   unsavedPromise: inMember((member) =>
-    around(member, 'savePromise', (save, term) => !member.own.isBlank || save(term)),
+    around(member, 'save', (save, state) =>
+      save({ ...state, promise: Math.min(state.promise, 1) }),
+    ),
   ),
 
   /** Rule 6: neither side of an admission looks at the member's promise. */
   ignoredPromise: inMember((member) => {
     const { own } = member;
-    around(own, 'admit', (admit, position) => {
+    around(own, 'admit', (admit, position, id) => {
       own.promise = Math.min(own.promise, position.term);
-      return admit(position);
+      return admit(position, id);
     });
     eachMasterRole(member, ({ rules }) =>
       around(rules, 'join', (join, link, report) =>
@@ -61,7 +81,7 @@ export const groupBugs: Readonly<Record<string, Bug<Machine>>> = {
   ),
 
   termAtAdmission: inMember(({ own }) =>
-    after(own, 'admit', (goal) => (own.term = goal?.position.term ?? own.term)),
+    after(own, 'admit', (goal) => goal && own.place(goal.position, own.id)),
   ),
 
   pingWithoutTerm: inMaster((asMaster, { server }) =>
@@ -105,14 +125,44 @@ export const groupBugs: Readonly<Record<string, Bug<Machine>>> = {
     around(rules, 'endTerm', (end, why) => why.startsWith('All other') || end(why)),
   ),
 
-  /** With `appendfsync always`, a replica acknowledges before it writes its AOF. */
-  ackBeforeFsync: inMember((member, { server }) => {
-    const { applier } = server.replication;
-    after(applier, 'run', () => {
-      member.acknowledge(NONE_HELD);
-      applier.master?.flush();
-    });
+  /** A durable replica acknowledges what it has only applied. */
+  ackBeforeFsync: inLimit((member, limit) =>
+    member.asMaster ? limit : member.own.position!.offset,
+  ),
+
+  releaseBeforeFsync: inLimit((member, limit) =>
+    member.asMaster ? member.own.position!.offset : limit,
+  ),
+
+  unsyncedTermOfMaster: skipsFsyncOfTerm(true),
+  unsyncedTermOfReplica: skipsFsyncOfTerm(false),
+
+  /** The temporary incr file of an AOF without a base counts as fsynced. */
+  unlistedFile: ({ server }) =>
+    Object.defineProperty(server.persistence.appendOnly, 'isCurrent', { value: true }),
+
+  markAfterEverysec: inMember(({ files, own }) =>
+    around(files, 'limit', (limit) => (files.isDurable ? limit() : own.position!.offset)),
+  ),
+
+  /** A member that becomes durable writes the mark at once. */
+  markBeforeFsync: inLimit(({ files, own }, limit) => {
+    if (files.isDurable && own.mark === undefined) own.setMark({ file: 'aof', position: ZERO });
+    return limit;
   }),
+
+  markWithoutSync: inMember((member) =>
+    after(member, 'restore', () =>
+      member.save({ ...member.own, mark: { file: 'aof', position: ZERO } }),
+    ),
+  ),
+
+  markAfterRepair: ({ server }) => void (server.replication.restart.onDamage = () => undefined),
+
+  /** Rule 9: the master overlooks the ID in a join. */
+  positionAcrossIds: inMaster(({ rules }) =>
+    around(rules, 'join', (join, link, report) => join(link, { ...report, id: rules.own.id })),
+  ),
 
   messagesNotHeld: inMaster((asMaster, { server }) =>
     after(asMaster, 'beginTerm', () => (server.execution.pushes.beforePush = undefined)),

@@ -1,11 +1,13 @@
 /**
- * The rules that a group must keep. D1 and D4 are checked at the end (scenario.ts), the others after each event.
+ * The rules that a group must keep. D1, D4 and D7 are checked at the end (scenario.ts), the others after each event.
  *
  *     D1  The clients' histories are linearizable, and no message shows a write that is lost.
  *     D2  Only a restart, a divergence or a failed load lowers a position.
  *     D3  A master without a term appends nothing, deletes no key, and keeps its replication ID.
- *     D4  After the faults, two intact members serve again, and so do all. Then all have the same data.
+ *     D4  After the faults, the members serve again. Then all have the same data.
  *     D5  No term begins twice.
+ *     D6  A member that is intact after a start has every term and write that it has acknowledged.
+ *     D7  Two intact members serve without the third. Durable ones do so after a power cut too.
  *
  * A run continues after a violation, so that it shows whether clients are harmed.
  */
@@ -14,7 +16,7 @@ import { Violation, type World } from '../world.js';
 import type { Clients } from './clients.js';
 import type { Machine, Step } from './machine.js';
 
-type Rule = 'D1' | 'D2' | 'D3' | 'D4' | 'D5';
+type Rule = 'D1' | 'D2' | 'D3' | 'D4' | 'D5' | 'D6' | 'D7';
 
 /** The rules for operation, by the log lines that show them at work. */
 const LOGGED = {
@@ -25,8 +27,41 @@ const LOGGED = {
   unsavedPromises: 'Cannot write /group.conf',
   failovers: 'failover request from seat',
   divergences: 'has diverged from its master',
+  repairs: 'corrupt AOF file tail',
 };
 const LOSES_POSITION = /has diverged from its master|Failed trying to load/;
+
+/** Follows what a machine acknowledges. PINGs need not be on its disk, so only the offsets of writes count. */
+class Debts {
+  /** The least position at which it may be intact. */
+  owed: Position | undefined = undefined;
+  /** The events with writes that it has not acknowledged: the offsets before and after each. */
+  private writes: { from: number; to: number }[] = [];
+  private last: { dirty: number; offset: number } | undefined = undefined;
+
+  constructor(private readonly machine: Machine) {}
+
+  restart(): void {
+    this.writes = [];
+    this.last = undefined;
+  }
+
+  /** Called after each event. */
+  observe(): void {
+    const { acknowledged, server } = this.machine;
+    const { applier, history } = server.replication;
+    if (applier.hasLostPosition) return void this.restart();
+    const now = { dirty: server.call.dirty, offset: history.offset };
+    const { last = now, writes } = this;
+    if (now.dirty !== last.dirty && now.offset > last.offset)
+      writes.push({ from: last.offset, to: now.offset });
+    this.last = now;
+    if (acknowledged === undefined) return;
+    const owed = { term: acknowledged.term, offset: 0 };
+    while (writes[0]?.to <= acknowledged.offset) owed.offset = writes.shift()!.from + 1;
+    if (isAhead(owed, this.owed)) this.owed = owed;
+  }
+}
 
 export class GroupChecks {
   readonly counts: Record<string, number> = {
@@ -34,6 +69,7 @@ export class GroupChecks {
     termsOfAll: 0,
     fetches: 0,
     blankAdmissions: 0,
+    intactStarts: 0,
     ...Object.fromEntries(Object.keys(LOGGED).map((name) => [name, 0])),
   };
   private readonly violations = new Map<Rule, string>();
@@ -42,6 +78,7 @@ export class GroupChecks {
   /** The state of each master that has had neither a term nor a fetch since the last event. */
   private readonly idle = new Map<Machine, string>();
   private readonly blank = new Set<Machine>();
+  private readonly debts = new Map<Machine, Debts>();
 
   constructor(private readonly world: World) {}
 
@@ -77,7 +114,9 @@ export class GroupChecks {
       this.idle.delete(machine);
       prepare(machine);
       machine.watch();
+      this.debts.getOrInsertComputed(machine, () => new Debts(machine)).restart();
     };
+    machine.onReady = () => this.checkStart(machine);
     machine.onLog = (line) => {
       this.noteLog(machine, line);
       machine.noteLog(line);
@@ -117,9 +156,23 @@ export class GroupChecks {
     if (group!.size === 3 && !hasIntactPair) this.count('termsOfAll');
   }
 
+  private checkStart(machine: Machine): void {
+    const { isIntact, position } = machine.member?.own ?? {};
+    const { owed } = this.debts.get(machine)!;
+    if (!isIntact) return;
+    this.count('intactStarts');
+    if (!isAhead(owed, position)) return;
+    const [at, least] = [position, owed].map((each) => JSON.stringify(each));
+    this.violate(
+      'D6',
+      `${machine.host.name} starts intact at ${at}, but has acknowledged ${least}`,
+    );
+  }
+
   private check(machine: Machine): void {
     const { member } = machine;
     if (member === undefined) return;
+    this.debts.get(machine)!.observe();
     if (member.own.isBlank) this.blank.add(machine);
     else this.blank.delete(machine);
     this.checkPosition(machine, member.own.position);

@@ -29,8 +29,8 @@ class Reading extends Draws {
 }
 
 export class Clients {
-  /** A member to which nothing is written for now. */
-  onlyReads: Machine | undefined = undefined;
+  /** The members to which nothing is written for now. */
+  private onlyReads: readonly Machine[] = [];
   /** What must be in the set `NEWS` at the end. */
   readonly announced = new Set<string>();
   private readonly histories: History[];
@@ -60,6 +60,12 @@ export class Clients {
     this.script.spawn(Promise.all(this.tasks));
   }
 
+  /** Stops writing to these members. @returns a function that ends that */
+  onlyRead(...members: Machine[]): () => void {
+    this.onlyReads = members;
+    return () => (this.onlyReads = []);
+  }
+
   /** Resolves when no operation is under way, so that none can overlap the final reads. */
   stop(): Promise<unknown> {
     this.isOver = true;
@@ -77,7 +83,7 @@ export class Clients {
       connection ??= script.connect(this.hosts[index], member.host);
       const operation = history.begin(
         name,
-        this.onlyReads === member ? reading : draws,
+        this.onlyReads.includes(member) ? reading : draws,
         world.nowUs,
       );
       const replies = await script.send(connection, pipelineOf(operation), PATIENCE_MS[index]);
@@ -96,7 +102,7 @@ export class Clients {
       this.subscribers.push(subscriber);
       let replies = await script.send(subscriber, [['SUBSCRIBE', channel]], PATIENCE_MS[0]);
       while (replies !== undefined && (await this.waitForMaster(member, draws, 2 * this.gapMs))) {
-        if (this.onlyReads === member) continue;
+        if (this.onlyReads.includes(member)) continue;
         const item = `${this.serial++}`;
         const commands = transaction([
           ['SET', `brief ${draws.below(5)}`, item, 'PX', `${draws.between(1, LONGEST_TTL_MS)}`],

@@ -1,7 +1,8 @@
 /** A server of the group scenario, and what the scenario knows about it without asking the server. */
 import { Join } from '../../../src/replication/group/handshake-steps.js';
 import type { Member } from '../../../src/replication/group/member.js';
-import type { Position } from '../../../src/replication/group/state/position.js';
+import { isAhead, type Position } from '../../../src/replication/group/state/position.js';
+import type { Draws } from '../random.js';
 import { WholeServer } from '../whole-server.js';
 
 /** The steps of the handshake. The master takes `offer`, `begin`, `fetch` and `psync`. */
@@ -33,6 +34,12 @@ export class Machine extends WholeServer {
   /** Where it was admitted, or began a term, since it last lost its data. */
   private entry: Position | undefined = undefined;
   private hasCaughtUp = false;
+  /** The greatest position that this process has acknowledged. */
+  private lastAcknowledged: Position | undefined = undefined;
+  /** Whether it has been durable since its last acknowledgment, or since its start. */
+  isOnDisk = false;
+  /** Whether it must be intact after a crash. */
+  isMarked = false;
 
   get member(): Member | undefined {
     return this.isReady ? this.server.replication.member : undefined;
@@ -47,15 +54,29 @@ export class Machine extends WholeServer {
   }
 
   /**
-   * Whether it is intact, and with `appendfsync always` also on its disk. A planted bug must not be able to
+   * Whether it is intact. A planted bug must not be able to
    * move the faults outside the promise, so this does not rely on the member's own opinion.
    */
   get isIntact(): boolean {
     return this.isReady && this.hasCaughtUp && !this.isDoomed;
   }
 
+  /** Whether its files must now have all that it acknowledges. */
   get syncsAlways(): boolean {
-    return this.directives.appendfsync === 'always';
+    const { appendfsync, appendonly } = this.server.config.values;
+    return appendonly && appendfsync === 'always';
+  }
+
+  /** What it acknowledges now. For a master, that is the offset up to which it releases output. */
+  get acknowledged(): Position | undefined {
+    const { entry, member, server } = this;
+    const { applier, link } = server.replication;
+    const { held, ownLimit, rules } = member?.asMaster ?? {};
+    const offset = held ? Math.min(rules.confirmed, ownLimit) : applier.ackLimit;
+    if (held) return offset < 0 ? undefined : { term: rules.term, offset };
+    const isAdmitted = entry !== undefined && !rules && link.state === 'connected';
+    const counts = isAdmitted && offset >= Math.max(entry.offset, 1) && offset < Infinity;
+    return counts ? { term: entry.term, offset } : undefined;
   }
 
   /** Calls `patch` with the member of the current process, and with each that CONFIG SET makes. */
@@ -67,13 +88,11 @@ export class Machine extends WholeServer {
 
   /** Called with each new process. */
   watch(): void {
-    const forget = () => {
-      this.entry = undefined;
-      this.hasCaughtUp = false;
-    };
-    forget();
+    this.entry = this.lastAcknowledged = undefined;
+    this.hasCaughtUp = this.isMarked;
+    this.isOnDisk = this.syncsAlways;
     after(this.server.replication.applier, 'losePosition', () => {
-      this.hasCaughtUp = false;
+      this.hasCaughtUp = this.isMarked = false;
     });
     this.eachMember((member) => {
       const { own } = member;
@@ -96,8 +115,15 @@ export class Machine extends WholeServer {
 
   /** Called after each event. */
   observe(): void {
-    if (this.hasCaughtUp || this.member === undefined) return;
-    const { entry, server } = this;
+    if (this.member === undefined) return;
+    const { acknowledged, entry, server } = this;
+    if (!this.syncsAlways) this.isOnDisk = this.isMarked = false;
+    else if (isAhead(acknowledged, this.lastAcknowledged)) {
+      this.isOnDisk = true;
+      this.isMarked = !server.replication.applier.hasLostPosition;
+    }
+    if (isAhead(acknowledged, this.lastAcknowledged)) this.lastAcknowledged = acknowledged;
+    if (this.hasCaughtUp) return;
     const { applier, history, link } = server.replication;
     if (this.syncsAlways && server.appendOnly.file.state !== 'on') return;
     const isSynced = link.state === 'connected' && !applier.divergence.isActive;
@@ -110,9 +136,25 @@ export class Machine extends WholeServer {
   wipe(): void {
     const { disk, host } = this;
     host.world.milestone(host, 'gets an EMPTY DISK');
+    this.isMarked = false;
     disk.heal();
     for (const path of disk.paths()) disk.delete(path);
     disk.crash((count) => count);
+  }
+
+  /** Garbles a command in the AOF of a server that is down, and lets its next start cut the file there. */
+  damage(draws: Draws): void {
+    const { directives, disk, host } = this;
+    const manifest = disk.text('/appendonlydir/appendonly.aof.manifest') ?? '';
+    const path = `/appendonlydir/${/(\S+) seq \d+ type i.*\n$/.exec(manifest)?.[1]}`;
+    const starts = [...(disk.text(path) ?? '').matchAll(/(?<=#GROUP:.*\r\n(#.*\r\n)*)\*/g)];
+    if (starts.length === 0) return;
+    host.world.milestone(host, 'gets a DAMAGED AOF');
+    this.isMarked = false;
+    const bytes = Buffer.from(disk.get(path)!);
+    bytes.write('?', draws.pick(starts).index);
+    disk.put(path, bytes);
+    Object.assign(directives, { 'aof-load-corrupt-tail-max-size': 1 << 30 });
   }
 }
 

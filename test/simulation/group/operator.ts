@@ -11,7 +11,7 @@ import type { Host } from '../world.js';
 import type { Machine } from './machine.js';
 import type { Script } from './script.js';
 
-export type Crash = 'kill' | 'power' | 'wipe';
+export type Crash = 'kill' | 'power' | 'wipe' | 'damage';
 
 const PATIENCE_MS = 1000;
 /** The longest delay until a server learns of a new master, in ms. */
@@ -100,25 +100,33 @@ export class Operator {
     this.spread();
   }
 
+  /** Changes `appendfsync`, perhaps also in the configuration file. */
+  async setPolicy(machine: Machine, appendfsync: 'always' | 'everysec'): Promise<void> {
+    if (this.draws.chance(REWRITES)) Object.assign(machine.directives, { appendfsync });
+    await this.send(machine, ['CONFIG', 'SET', 'appendfsync', appendfsync]);
+  }
+
   // ---- restarts
 
   /** Whether the promise covers a restart. With `appendfsync always`, it covers any that keeps the disk. */
   mayRestart(machine: Machine, losesDisk: boolean): boolean {
-    if (!this.members.includes(machine) || (machine.syncsAlways && !losesDisk)) return true;
+    if (!this.members.includes(machine) || (machine.isOnDisk && !losesDisk)) return true;
     return this.others(machine).every(({ isIntact }) => isIntact);
   }
 
   /** @returns false if the server is down, or the promise does not cover this */
   crash(machine: Machine, how: Crash): boolean {
-    if (!machine.isUp || !this.mayRestart(machine, how === 'wipe')) return false;
+    if (!machine.isUp || !this.mayRestart(machine, how === 'wipe' || how === 'damage'))
+      return false;
     machine.dies(how === 'power');
     if (how === 'wipe') machine.wipe();
+    if (how === 'damage') machine.damage(this.draws);
     return true;
   }
 
-  /** Restarts a server on an empty disk. */
-  replace(machine: Machine, afterMs: number): void {
-    if (this.crash(machine, 'wipe')) machine.startsAfter(afterMs);
+  /** Restarts a server on an empty disk, or a damaged one. */
+  replace(machine: Machine, how: Crash, afterMs: number): void {
+    if (this.crash(machine, how)) machine.startsAfter(afterMs);
   }
 
   /** Cuts the power of all members. Each is back within `ms`. */

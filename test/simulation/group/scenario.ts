@@ -19,12 +19,14 @@ import { Machine, STEPS } from './machine.js';
 import { Operator } from './operator.js';
 import { Script } from './script.js';
 import { SMALL_SEAT, Stage } from './stories.js';
+import { Stranger } from './stranger.js';
 
 const NETWORK_FAULTS: readonly FaultKind[] = ['cut', 'half', 'slow', 'isolate', 'reset', 'silence'];
 /** What an ambush may do. */
 const SUDDEN: readonly FaultKind[] = [
   ...NETWORK_FAULTS,
   ...(['kill', 'power', 'restart', 'blackout', 'stop', 'sleep', 'full', 'eio'] as const),
+  ...(['hang', 'damage', 'policy', 'stranger'] as const),
   ...(['lead', 'failover', 'repoint'] as const),
 ];
 const LENGTH_MS = 8000;
@@ -126,7 +128,8 @@ class GroupRun {
       hosts,
     );
     const { clients, faults, operator, script } = this;
-    this.stage = new Stage({ clients, faults, operator, script });
+    const stranger = new Stranger(network, world.host('stranger'));
+    this.stage = new Stage({ clients, faults, operator, script, stranger });
   }
 
   /** Connects a server to the checks. @returns what the faults see of it */
@@ -223,10 +226,15 @@ class GroupRun {
   private async undergo(machine: Machine, fault: Fault): Promise<void> {
     const { draws, operator, stage } = this;
     const { forMs, kind, size } = fault;
-    if (kind === 'restart') operator.replace(machine, forMs);
+    if (kind === 'restart') operator.replace(machine, 'wipe', forMs);
+    else if (kind === 'damage') operator.replace(machine, 'damage', forMs);
+    else if (kind === 'policy')
+      await operator.setPolicy(machine, size < 0.5 ? 'always' : 'everysec');
+    else if (kind === 'stranger') await stage.intrude(machine, forMs);
     else if (kind === 'blackout') operator.blackOut(forMs);
     else if (kind === 'eio') {
-      if (machine.isReady) machine.disk.errors = { operations: /^(write|rename)$/, chance: size };
+      const operations = draws.pick([/^(write|rename)$/, /^sync/]);
+      if (machine.isReady) machine.disk.errors = { operations, chance: size };
     } else if (kind === 'stop') await operator.shutDown(machine, size < 0.5);
     else if (kind === 'failover') await operator.failOver(machine, size < 0.5);
     else if (kind === 'repoint') await operator.point(machine, draws.pick(operator.members));
@@ -268,8 +276,12 @@ class GroupRun {
         first,
         second,
       );
+      if (first.isMarked && second.isMarked && draws.chance(0.5)) {
+        for (const member of [first, second]) await stage.restart(member, 'power');
+        checks.count('restartedPairs');
+      }
       if (await this.serve(first, () => operator.isServedBy(first))) checks.count('servedByTwo');
-      else this.blame('healing two intact members');
+      else this.blame('healing two intact members', 'D7');
       mend();
     }
     // A master that has never been admitted keeps its keys from newer data, and says to choose another.
@@ -318,11 +330,11 @@ class GroupRun {
     unknown.startsAfter(1);
   }
 
-  private blame(since: string): void {
+  private blame(since: string, rule: 'D4' | 'D7' = 'D4'): void {
     const { host, member } = this.operator.master;
     const reason = member?.waitReason ?? 'It gives no reason.';
     this.checks.violate(
-      'D4',
+      rule,
       `${host.name} does not serve ${HEALED_MS} ms after ${since}. ${reason}`,
     );
   }

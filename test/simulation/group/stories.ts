@@ -10,12 +10,14 @@ import type { Clients } from './clients.js';
 import type { Machine, Step } from './machine.js';
 import type { Crash, Operator } from './operator.js';
 import type { Script } from './script.js';
+import type { Stranger } from './stranger.js';
 
 export interface StageParts {
   readonly clients: Clients;
   readonly faults: Faults;
   readonly operator: Operator;
   readonly script: Script;
+  readonly stranger?: Stranger;
 }
 
 type Story = (stage: Stage, m: Machine, a: Machine, b: Machine) => Promise<void>;
@@ -23,7 +25,7 @@ type Story = (stage: Stage, m: Machine, a: Machine, b: Machine) => Promise<void>
 /** How long a story waits for the group, and how long it lets clients work, in ms. */
 const WAIT_MS = 1200;
 const WORK_MS = 300;
-const CRASHES: readonly Crash[] = ['kill', 'power', 'wipe'];
+const CRASHES: readonly Crash[] = ['kill', 'power', 'wipe', 'damage'];
 /** The member in this seat has too few databases for `FOREIGN_WRITE`. */
 export const SMALL_SEAT = 2;
 const FOREIGN_WRITE = transaction([
@@ -59,12 +61,12 @@ const STORIES: Readonly<Record<string, Story>> = {
   /** A member helps to depose a master, restarts, and returns to it. */
   async turncoat(stage, m, a, b) {
     const { clients, operator } = stage;
-    if (operator.draws.chance(0.5)) clients.onlyReads = m;
+    const allowWrites = operator.draws.chance(0.5) ? clients.onlyRead(m) : () => {};
     await stage.work();
     stage.part(m, b);
     const mend = stage.part(m, a);
     await stage.takeOver(b, a);
-    clients.onlyReads = undefined;
+    allowWrites();
     a.master = m.host;
     mend();
     await stage.restart(a, operator.draws.pick(CRASHES));
@@ -112,23 +114,80 @@ const STORIES: Readonly<Record<string, Story>> = {
     backup.destroy();
   },
 
-  /** The only replica with the last writes exits at a failed write, and the master loses its disk. */
+  /** The only replica with the last writes cannot write more, and crashes, and the master loses its disk. */
   async lastCopy(stage, m, a, b) {
     const { operator, script } = stage;
     stage.part(m, b);
     await stage.work();
-    if (!a.syncsAlways || !operator.mayRestart(m, true)) return;
+    if (!a.isOnDisk || !operator.mayRestart(m, true)) return;
     // No other member may lose its disk meanwhile.
     m.isDoomed = true;
     a.disk.errors = { operations: /^write$/, chance: 1 };
-    await script.until(() => !a.isUp, WORK_MS);
-    await script.sleep(5);
+    await stage.work();
+    operator.crash(a, 'power');
     a.disk.heal();
     script.network.silence(m.host, b.host);
     m.dies(true);
     m.wipe();
     m.isDoomed = false;
     for (const each of [m, a]) each.startsAfter(1);
+  },
+
+  /** A member's fsyncs hang, perhaps from before a new term, until the power fails. */
+  async hungDisk(stage, m, a, b) {
+    const { clients, operator } = stage;
+    const victim = operator.draws.pick([m, a, b]);
+    const isNewTerm = operator.draws.chance(0.6);
+    if (isNewTerm) stage.mends.push(clients.onlyRead(m, a));
+    await stage.script.sleep(50);
+    stage.hang(victim);
+    if (isNewTerm) await stage.takeOver(a, b);
+    else await stage.work();
+    await stage.restart(victim, 'power');
+  },
+
+  /** A member is not durable for a while. It crashes then, perhaps twice, or just as it becomes durable again. */
+  async weakMoment(stage, m, a) {
+    const { operator } = stage;
+    const victim = operator.draws.pick([m, a]);
+    const wasDurable = victim.syncsAlways;
+    await operator.setPolicy(victim, 'everysec');
+    await stage.work();
+    if (wasDurable && operator.draws.chance(0.5)) {
+      stage.hang(victim);
+      await operator.setPolicy(victim, 'always');
+    }
+    stage.part(victim, ...operator.others(victim));
+    await stage.restart(victim, 'power');
+    await stage.script.sleep(20);
+    await stage.restart(victim, 'kill');
+    await stage.script.sleep(20);
+    if (wasDurable) await operator.setPolicy(victim, 'always');
+  },
+
+  /** A member loses its power while it writes the AOF of a diskless full sync. */
+  async slowBase(stage, m, a, b) {
+    const { operator, script } = stage;
+    const mend = stage.part(m, a, b);
+    script.spawn(operator.send(m, ['SET', 'tail', 'x']));
+    await stage.takeOver(a, b);
+    const slow = ['repl-diskless-load', 'swapdb', 'rdb-key-save-delay', '100000'];
+    await operator.send(m, ['CONFIG', 'SET', ...slow]);
+    mend();
+    await stage.during('load', m, operator.point(m, a));
+    await script.sleep(100);
+    await stage.restart(m, 'power');
+    await operator.send(m, ['CONFIG', 'SET', 'rdb-key-save-delay', '0']);
+  },
+
+  /** A member of another group is the first to join a master that restarts. */
+  async mistakenStranger(stage, m, a, b) {
+    const mend = stage.part(m, a, b);
+    await stage.restart(m, stage.operator.draws.pick(CRASHES));
+    const visit = stage.intrude(m, 2 * WORK_MS);
+    await stage.work();
+    mend();
+    await visit;
   },
 
   /** A replica diverges, and cannot sync before the master restarts. */
@@ -157,10 +216,12 @@ export class Stage {
   readonly operator: Operator;
   readonly script: Script;
   private readonly faults: Faults;
-  private readonly mends: (() => void)[] = [];
+  private readonly stranger: Stranger | undefined;
+  readonly mends: (() => void)[] = [];
   private readonly waiting = new Set<(machine: Machine, step: Step) => void>();
 
-  constructor({ clients, faults, operator, script }: StageParts) {
+  constructor({ clients, faults, operator, script, stranger }: StageParts) {
+    this.stranger = stranger;
     this.clients = clients;
     this.faults = faults;
     this.operator = operator;
@@ -229,6 +290,24 @@ export class Stage {
     const mend = this.faults.cutFor(10 * WAIT_MS, ways);
     this.mends.push(mend);
     return mend;
+  }
+
+  /** No background fsync finishes any more. */
+  hang({ disk, host }: Machine): void {
+    this.script.world.milestone(host, 'gets a HUNG DISK');
+    disk.isHung = true;
+    this.mends.push(() => disk.heal());
+  }
+
+  /** Points a member of another group at `machine` for a while. Two members must know their own group's ID. */
+  async intrude(machine: Machine, ms: number): Promise<void> {
+    const { operator, script, stranger } = this;
+    const { draws, members } = operator;
+    const knowing = members.filter(({ disk }) => disk.text('/group.conf')?.includes('\nid '));
+    if (stranger === undefined || stranger.isUp || members.length < 3 || knowing.length < 2) return;
+    stranger.join(machine.host, draws.between(1, 3));
+    await script.sleep(ms);
+    stranger.dies(false);
   }
 
   work(): Promise<void> {

@@ -8,11 +8,13 @@
  *
  * The behaviour follows redis-check-aof.c of Redis 7.2.
  */
+import { resolve } from 'node:path';
 import { isPositionAnnotation } from '../../../formats/aof/position-annotations.js';
 import type { Disk } from '../../../formats/disk.js';
+import { GroupFile, GroupFileError } from '../../../formats/group-file.js';
 import { untilNul } from '../../../text/c-string.js';
 import { systemErrorText } from '../../../text/system-error.js';
-import { utf8Of } from '../texts.js';
+import { latin1Of, utf8Of } from '../texts.js';
 import { CFile, LONG_MAX, parseLong } from './c-file.js';
 import { FileSums } from './file-sums.js';
 import type { CommandSummary } from './summary.js';
@@ -320,10 +322,13 @@ class FileCheck {
   }
 
   private cut(size: number, failure: string): void {
+    const { file, session } = this;
     try {
+      // A member of a synchronous group must not trust this AOF any more.
+      new GroupFile(session.files, () => resolve(utf8Of(file.path), '../..')).removeMark();
       this.input.truncate(size);
-    } catch {
-      stop(this.session, failure);
+    } catch (error) {
+      stop(session, error instanceof GroupFileError ? `${latin1Of(error.message)}\n` : failure);
     }
     this.sums.truncated(size);
   }

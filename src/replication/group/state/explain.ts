@@ -1,15 +1,15 @@
-/** Says whom a master that does not serve waits for, and why: for the server log, INFO and error replies. */
+/** Says whom a master that does not serve waits for, and why: for the server log, INFO and the waiting members. */
 
 import { isAhead } from './position.js';
 import { hasOutsideKeys, mayCompare, wouldEmpty } from './quorum.js';
 import type { Link, Seat, TermRules } from './term-rules.js';
 
-const LAST_RESORT =
+export const LAST_RESORT =
   'If a member is lost for good, start an empty server in its seat, which may lose writes.';
 
 /** @param notes what else the server knows, such as an error */
 export function explain(rules: TermRules, notes: readonly (string | undefined)[] = []): string {
-  const { group, offer, seats, source, term } = rules;
+  const { group, seats } = rules;
   const { seat: ownSeat, size } = group;
   const sentences = [need(rules)];
   for (let number = 1; number <= size; number++) {
@@ -21,11 +21,19 @@ export function explain(rules: TermRules, notes: readonly (string | undefined)[]
         : `Seat ${number} (${seat.link.name}) ${stateOf(rules, seat)}.`,
     );
   }
-  const needsAbsent = term === 0 && offer === 0 && source === undefined && seats.length < size - 1;
-  return [...sentences, ...notes, needsAbsent && LAST_RESORT].filter(Boolean).join(' ');
+  return [...sentences, ...notes].filter(Boolean).join(' ');
 }
 
-function need({ group, offer, own, seats, source, term }: TermRules): string {
+/** Whether only a member that has not joined can end the wait. */
+export function needsAbsent({ group, offer, seats, source, term }: TermRules): boolean {
+  return term === 0 && offer === 0 && source === undefined && seats.length < group.size - 1;
+}
+
+function need({ group, offer, offeredIds, own, seats, source, term }: TermRules): string {
+  if (offeredIds.length > 1) {
+    const ids = seats.map(({ report }) => `seat ${report.seat} has ${report.id}`).join(', and ');
+    return `The members are of two groups with different IDs: ${ids}. Point the stranger at its own master.`;
+  }
   if (term !== 0) return 'The master needs an acknowledgment from another member.';
   if (offer !== 0) return `The master waits for term ${offer} to be accepted.`;
   if (source !== undefined) return `The master fetches newer data from seat ${source.report.seat}.`;
@@ -54,7 +62,7 @@ function need({ group, offer, own, seats, source, term }: TermRules): string {
   }
   const quorum = own.isIntact
     ? 'one intact member to follow it, or else all members'
-    : 'all members to follow it, because it has not been in a term since it started or lost its data';
+    : 'all members to follow it, because it cannot be sure that it has every write that it has confirmed';
   return `The master needs ${quorum}.`;
 }
 

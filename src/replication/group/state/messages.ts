@@ -4,16 +4,17 @@
  *     REPLCONF group-join "v=1 name=orders seat=2 size=3 run=ID promise=7 term=7 offset=912 …"
  *         +WAIT <reason>             after a second without news; the member asks again
  *         +OFFER <term>              the member saves the term, and asks again with accepted=<term>
- *         +ADMIT <term> <offset>     the member saves the term, and sends PSYNC
+ *         +ADMIT <term> <offset> [<id>]   the member saves the term and the group's ID, and sends PSYNC
  *         -NOGROUP …                 the server is in no group
  *         -GROUP …                   any other refusal
  *     REPLCONF group-fetch "v=1 run=ID term=7 offset=912"
  *         +OK                        this is that process, still at that position; PSYNC follows
  *
- * `term=0 offset=0` is position zero, and an unknown position has `known=0`. A later release may add
- * fields, which are ignored, and must raise `v` for any other change.
+ * `term=0 offset=0` is position zero, and an unknown position has `known=0`. A member without an ID sends
+ * `id=none`. One that omits the field, as 0.10.0 does, gets no ID. A later release may add fields, which are
+ * ignored, and must raise `v` for any other change.
  */
-import type { GroupSeat } from '../../../server/config/types/group.js';
+import type { GroupSeat } from '../../../formats/group-seat.js';
 import { type Position, type Report, ZERO } from './position.js';
 
 export interface JoinRequest extends GroupSeat, Report {
@@ -23,8 +24,9 @@ export interface JoinRequest extends GroupSeat, Report {
   readonly accepted: number;
   /** Whether the sender has run FAILOVER, and asks the receiver to become the master. */
   readonly isFailover: boolean;
-  /** False if its last attempt to save a promise has failed. */
+  /** False if its last attempt to write group.conf has failed. */
   readonly canSave: boolean;
+  readonly knowsIds: boolean;
 }
 
 export interface FetchRequest {
@@ -35,11 +37,13 @@ export interface FetchRequest {
 export type Answer =
   | { readonly kind: 'wait'; readonly reason: string }
   | { readonly kind: 'offer'; readonly term: number }
-  | { readonly kind: 'admit'; readonly position: Position };
+  | { readonly kind: 'admit'; readonly position: Position; readonly id: string | undefined };
 
 const VERSION = 1;
 const NUMBER = /^\d{1,15}$/;
 const WORD = /^[\w.-]{1,64}$/;
+const ID = /^[0-9a-f]{1,64}$/;
+const NO_ID = 'none';
 
 export function formatJoin(request: JoinRequest): string {
   const { accepted, name, position, promise, runId, seat, size } = request;
@@ -56,6 +60,7 @@ export function formatJoin(request: JoinRequest): string {
     accepted,
     failover: Number(request.isFailover),
     saves: Number(request.canSave),
+    ...(request.knowsIds && { id: request.id ?? NO_ID }),
   });
 }
 
@@ -78,7 +83,9 @@ export function parseJoin(text: string): JoinRequest | undefined {
       'saves',
     ],
   );
-  if (fields === undefined) return undefined;
+  const id = / id=(\S*)/.exec(text)?.[1];
+  const hasId = id !== undefined && id !== NO_ID;
+  if (fields === undefined || (hasId && !ID.test(id))) return undefined;
   const { accepted, name, offset, promise, seat, size, term } = fields;
   return {
     name,
@@ -92,6 +99,8 @@ export function parseJoin(text: string): JoinRequest | undefined {
     accepted,
     isFailover: fields.failover === 1,
     canSave: fields.saves === 1,
+    knowsIds: id !== undefined,
+    id: hasId ? id : undefined,
   };
 }
 
@@ -108,19 +117,21 @@ export function parseFetch(text: string): FetchRequest | undefined {
 export function formatAnswer(answer: Answer): string {
   if (answer.kind === 'wait') return `WAIT ${answer.reason}`;
   if (answer.kind === 'offer') return `OFFER ${answer.term}`;
-  return `ADMIT ${answer.position.term} ${answer.position.offset}`;
+  const { id, position } = answer;
+  return ['ADMIT', position.term, position.offset, id ?? []].flat().join(' ');
 }
 
 /** @param line a reply with its type character. @returns undefined if it is no answer */
 export function parseAnswer(line: string): Answer | undefined {
   const [kind, ...words] = line.split(' ');
   if (kind === '+WAIT') return { kind: 'wait', reason: words.join(' ') };
-  if (!words.every((word) => NUMBER.test(word))) return undefined;
-  const [term = 0, offset] = words.map(Number);
+  const [numbers, id] = [words.slice(0, 2), words[2]];
+  if (!numbers.every((word) => NUMBER.test(word)) || !ID.test(id ?? '0')) return undefined;
+  const [term = 0, offset] = numbers.map(Number);
   if (term === 0) return undefined;
   if (kind === '+OFFER') return { kind: 'offer', term };
   if (kind !== '+ADMIT' || offset === undefined) return undefined;
-  return { kind: 'admit', position: { term, offset } };
+  return { kind: 'admit', position: { term, offset }, id };
 }
 
 function formatFields(fields: Record<string, string | number>): string {

@@ -1,18 +1,14 @@
 /** What a member says about itself, and how the data of two members is compared. */
+import type { Position } from '../../../formats/group-record.js';
 
-/**
- * How far a member's data goes: the latest term whose master it has caught up with, and its replication
- * offset. Offsets are comparable only within one term.
- */
-export interface Position {
-  readonly term: number;
-  readonly offset: number;
-}
+export type { Position };
 
 /** The position of data that has been in no term of this group, whatever its offset. */
 export const ZERO: Position = { term: 0, offset: 0 };
 
 export interface Report {
+  /** The group's ID, once it has learned that. */
+  readonly id: string | undefined;
   /** The greatest term that it has accepted. With 0 it is *blank*, and may have forgotten one. */
   readonly promise: number;
   /** Undefined if it has keys, but cannot tell how far they go. */
@@ -25,6 +21,11 @@ export interface Report {
 /** An unknown position counts as zero. */
 export function isAhead(a: Position = ZERO, b: Position = ZERO): boolean {
   return a.term === b.term ? a.offset > b.offset : a.term > b.term;
+}
+
+/** Rule 9: whether two IDs are known, and differ. */
+export function areStrangers(a: string | undefined, b: string | undefined): boolean {
+  return a !== undefined && b !== undefined && a !== b;
 }
 
 /** The greatest term of which a member knows. A fetch can take its data beyond its promise. */

@@ -1,14 +1,16 @@
 /**
- * A member that has been made the master: rules 2 to 7 of docs/group-design.md. It does no I/O and reads
+ * A member that has been made the master: rules 2 to 7 and 9 of docs/group-design.md. It does no I/O and reads
  * no clock. `join`, `leave` and `acknowledge` only record what has happened, and `step` acts on it.
  *
  *     no term ──a quorum waits──> offer ──a quorum has accepted──> term ──a later promise──> no term
  *        └──a waiting member is ahead──> fetch ──> no term
  */
-import type { GroupSeat } from '../../../server/config/types/group.js';
+
+import type { GroupSeat } from '../../../formats/group-seat.js';
+import { invariant } from '../../../platform/invariant.js';
 import type { Answer, JoinRequest } from './messages.js';
 import type { OwnState } from './own-state.js';
-import { isAhead, latestTerm } from './position.js';
+import { areStrangers, isAhead, latestTerm } from './position.js';
 import { hasOutsideKeys, isQuorum, mayCompare } from './quorum.js';
 
 /** The connection of another member. */
@@ -47,6 +49,8 @@ export interface TermEffects<L extends Link> {
   fetch(source: Seat<L> | undefined): void;
   /** Appends a PING. @returns the offset after it */
   ping(): number;
+  /** A random ID for the group. */
+  makeId(): string;
 }
 
 const OWN_SEAT = 'Each member needs a seat of its own, and a replaced server must stay off.';
@@ -74,6 +78,7 @@ export class TermRules<L extends Link = Link> {
     const { name, seat, size } = this.group;
     if (report.name !== name || report.size !== size)
       return `The master is in group ${name} of size ${size}, not ${report.name} of size ${report.size}.`;
+    if (areStrangers(this.own.id, report.id)) return strangerText(name, this.own.id!, report.id!);
     if (report.seat < 1 || report.seat > size) return `The group has no seat ${report.seat}.`;
     if (report.seat === seat) return `Seat ${seat} is the master's own. ${OWN_SEAT}`;
     const holder = this.seats.find((each) => each.report.seat === report.seat);
@@ -116,6 +121,11 @@ export class TermRules<L extends Link = Link> {
 
   /** Call it only while the data is whole, and no input of an earlier link is left to apply. */
   step(): void {
+    if (!this.settleId()) {
+      this.offer = 0;
+      this.fetchFrom(undefined);
+      return;
+    }
     if (this.term !== 0) this.admitWaiting();
     if (this.term === 0) this.seekTerm();
   }
@@ -124,6 +134,38 @@ export class TermRules<L extends Link = Link> {
   stop(): void {
     this.fetchFrom(undefined);
     for (const seat of this.seats) this.remove(seat);
+  }
+
+  // ---- the group's ID
+
+  /** The different IDs of the members that have joined. */
+  get offeredIds(): readonly string[] {
+    return [...new Set(this.seats.flatMap(({ report }) => report.id ?? []))];
+  }
+
+  private get hasAll(): boolean {
+    return this.seats.length === this.group.size - 1;
+  }
+
+  /**
+   * Rule 9: a master without an ID adopts that of its members. One that needs all of them for a term waits until
+   * they have joined, so that it fetches nothing from a stranger.
+   * @returns whether it may compare their positions with its own
+   */
+  private settleId(): boolean {
+    if (this.own.id !== undefined) return true;
+    const [id, other] = this.offeredIds;
+    if (id === undefined) return true;
+    return other === undefined && (this.own.isIntact || this.hasAll) && this.own.adopt(id);
+  }
+
+  /** Rule 9: only all members together are certain that the group has no ID yet. */
+  private makeId(): void {
+    const { effects, own, seats } = this;
+    if (own.id !== undefined || !this.hasAll) return;
+    if (!seats.every(({ report }) => report.knowsIds) || !own.adopt(effects.makeId())) return;
+    // They learn it when they are admitted again.
+    for (const seat of seats) if (seat.admittedAt !== undefined) this.remove(seat);
   }
 
   // ---- without a term
@@ -158,6 +200,7 @@ export class TermRules<L extends Link = Link> {
 
   private fetchFrom(source: Seat<L> | undefined): void {
     if (source === this.source) return;
+    invariant(this.term === 0, 'only a master without a term fetches');
     this.source = source;
     this.effects.fetch(source);
   }
@@ -186,6 +229,8 @@ export class TermRules<L extends Link = Link> {
   private beginIfAccepted(eligible: readonly Seat<L>[]): void {
     const { offer } = this;
     if (!this.isQuorum(eligible.filter((seat) => this.hasAccepted(seat, offer)))) return;
+    invariant(offer === this.own.promise, 'a master begins only the latest term that it knows of');
+    invariant(this.source === undefined, 'a fetch ends before a term begins');
     this.own.begin();
     this.term = offer;
     this.offer = 0;
@@ -208,7 +253,10 @@ export class TermRules<L extends Link = Link> {
     } else if (waiting.filter((seat) => this.needsProof(seat)).length === this.group.size - 1) {
       // Rule 7: no member is left that could confirm this master.
       this.endTerm('All other members have lost their promise.');
-    } else for (const seat of waiting) this.admit(seat);
+    } else {
+      this.makeId();
+      for (const seat of waiting) this.admit(seat);
+    }
   }
 
   /** Rule 7: a blank member may have promised a later term. */
@@ -222,9 +270,14 @@ export class TermRules<L extends Link = Link> {
       if (this.confirmed < seat.proof) return;
     }
     if (!seat.link.isAsking) return;
-    const position = this.own.position!;
+    const { own } = this;
+    const { report } = seat;
+    const position = own.position!;
+    invariant(position.term === this.term, "a master's data is in its term");
+    invariant(latestTerm(report) <= this.term, 'an admitted member knows of no later term');
+    invariant(!areStrangers(own.id, report.id), 'an admitted member is of the same group');
     seat.admittedAt = position.offset;
-    seat.link.answer({ kind: 'admit', position });
+    seat.link.answer({ kind: 'admit', position, id: report.knowsIds ? own.id : undefined });
   }
 
   endTerm(why: string): void {
@@ -241,4 +294,8 @@ export class TermRules<L extends Link = Link> {
     this.leave(link);
     link.close();
   }
+}
+
+function strangerText(name: string, own: string, other: string): string {
+  return `The master is in another group of the name ${name}: its ID is ${own}, not ${other}.`;
 }

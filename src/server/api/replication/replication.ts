@@ -32,6 +32,8 @@ export interface LoadedHistory {
   source: 'aof' | { readonly rdbMs: number } | undefined;
   /** The last record of a synchronous group in the files. */
   group: GroupRecord | undefined;
+  /** Reports a damaged file of the AOF, before it is repaired. @returns why the load must fail instead */
+  onDamage(): string | undefined;
   /** Whether expired keys are loaded. A replica keeps them until its master deletes them. */
   readonly keepsExpired: boolean;
   /** Reports the position of the loaded data, not counting the keys reported to `lacks`. */

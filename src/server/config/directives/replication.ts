@@ -149,7 +149,9 @@ export const replicationDirectives = {
     about:
       'Makes the server a member of a group whose master replies only after another member has the ' +
       "data. The arguments are the group's name, this member's seat, and the number of members, " +
-      'which is 3 or 2.',
+      "which is 3 or 2. A member's defaults are appendonly yes, appendfsync always and " +
+      'aof-timestamp-enabled yes.',
+    implies: { appendonly: 'yes', appendfsync: 'always', 'aof-timestamp-enabled': 'yes' },
     denyWhileLoading: true,
     appliesLast: true,
   }),

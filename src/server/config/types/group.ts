@@ -1,15 +1,7 @@
 /** The value of `synchronous-group`, and the directives with which it conflicts. */
+import { type GroupSeat, seatText } from '../../../formats/group-seat.js';
 import { type Directive, type DirectiveFacts, type Kind, Refusal } from '../directive.js';
 import { wordsOf } from './list.js';
-
-/** A group of servers that confirm each other's writes, and one server's place in it. */
-export interface GroupSeat {
-  readonly name: string;
-  /** From 1 to `size`. Each member has its own. */
-  readonly seat: number;
-  /** The number of members: 3 or 2. */
-  readonly size: number;
-}
 
 /** Other servers' messages and the data files have the name, so it must need no quoting. */
 const NAME = /^[\w.-]{1,64}$/;
@@ -36,11 +28,6 @@ const GROUP: Kind<GroupSeat | null, GroupSeat | null, GroupSeat | null | string>
   argumentsOf: (natural) => wordsOf(typeof natural === 'string' ? natural : seatText(natural)),
 };
 
-/** The directive's arguments. */
-export function seatText(group: GroupSeat | null): string {
-  return group === null ? '' : `${group.name} ${group.seat} ${group.size}`;
-}
-
 /** Declares a directive that holds a seat in a group. The value is null outside a group. */
 export function groupSeat(
   facts: DirectiveFacts,
@@ -64,5 +51,26 @@ export function groupConflict(
   if (values['synchronous-group'] === null) return undefined;
   const names = Object.keys(MEMBERS_NEED) as Needed[];
   const name = names.find((each) => values[each] !== MEMBERS_NEED[each]);
-  return name && `synchronous-group cannot be used with ${name} ${values[name] ? 'yes' : 'no'}`;
+  return name && `synchronous-group cannot be used with ${name} ${valueText(values[name])}`;
+}
+
+/** The values with which a member acknowledges only what it has fsynced. */
+const DURABLE = {
+  appendonly: true,
+  appendfsync: 'always',
+  'no-appendfsync-on-rewrite': false,
+} as const;
+
+/** @returns a directive, with its value, that keeps a member from being durable */
+export function weakSetting(
+  values: Readonly<Record<keyof typeof DURABLE, boolean | string>>,
+): string | undefined {
+  const name = (Object.keys(DURABLE) as (keyof typeof DURABLE)[]).find(
+    (each) => values[each] !== DURABLE[each],
+  );
+  return name && `${name} ${valueText(values[name])}`;
+}
+
+function valueText(value: boolean | string): string {
+  return value === true ? 'yes' : value || 'no';
 }

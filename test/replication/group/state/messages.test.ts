@@ -16,6 +16,8 @@ const count = fc.integer({ min: 0, max: 2 ** 49 });
 const term = fc.integer({ min: 1, max: 2 ** 49 });
 const word = fc.stringMatching(/^[\w.-]{1,64}$/);
 const position = fc.record({ term, offset: count });
+const id = fc.option(fc.stringMatching(/^[0-9a-f]{16}$/), { nil: undefined });
+const record = fc.record({ name: word, id, position: fc.option(position, { nil: undefined }) });
 const join = fc.record({
   name: word,
   seat: count,
@@ -28,11 +30,13 @@ const join = fc.record({
   accepted: count,
   isFailover: fc.boolean(),
   canSave: fc.boolean(),
+  knowsIds: fc.constant(true),
+  id,
 });
 const answer = fc.oneof(
   fc.record({ kind: fc.constant('wait'), reason: fc.string() }),
   fc.record({ kind: fc.constant('offer'), term }),
-  fc.record({ kind: fc.constant('admit'), position }),
+  fc.record({ kind: fc.constant('admit'), position, id }),
 );
 const JOIN =
   'v=1 name=orders seat=2 size=3 run=a1 promise=7 term=6 offset=912 known=1 intact=1 keys=1 accepted=7 failover=0 saves=1';
@@ -41,7 +45,7 @@ test.each([
   ['a join', join, formatJoin, parseJoin],
   ['a fetch', fc.record({ runId: word, position }), formatFetch, parseFetch],
   ['an answer', answer, (value) => `+${formatAnswer(value)}`, parseAnswer],
-  ['a record', fc.record({ name: word, term, offset: count }), formatGroupRecord, parseGroupRecord],
+  ['a record', record, formatGroupRecord, parseGroupRecord],
 ])('%s is read as it was written', async (_, values, format, parse) => {
   const isKept = (value) => void expect(parse(format(value))).toEqual(value);
   await fc.assert(fc.property(values, isKept), SEED);
@@ -51,13 +55,20 @@ test('version 1 has this text', () => {
   expect(formatJoin(parseJoin(JOIN))).toBe(JOIN);
   const fetch = { runId: 'a1', position: { term: 7, offset: 912 } };
   expect(formatFetch(fetch)).toBe('v=1 run=a1 term=7 offset=912');
-  expect(formatGroupRecord({ name: 'orders', term: 7, offset: 912 })).toBe('1:orders:7:912');
+  expect(formatGroupRecord({ name: 'orders', position: fetch.position })).toBe('1:orders:7:912');
+  expect(parseJoin(JOIN)).toMatchObject({ knowsIds: false, id: undefined });
+  expect(parseJoin(`${JOIN} id=none`)).toMatchObject({ knowsIds: true, id: undefined });
+});
+
+test('version 2 of a record has the ID', () => {
+  const position = { term: 7, offset: 912 };
+  expect(parseGroupRecord('2:orders:7:912:a1')).toEqual({ name: 'orders', id: 'a1', position });
 });
 
 test('a new field is ignored, and a new version is refused', () => {
   expect(parseJoin(`${JOIN} zone=b`)).toEqual(parseJoin(JOIN));
   expect(parseJoin(JOIN.replace('v=1', 'v=2'))).toBeUndefined();
-  expect(parseGroupRecord('2:orders:7:912')).toBeUndefined();
+  expect(parseGroupRecord('3:orders:7:912:a1')).toBeUndefined();
 });
 
 test('a join that lacks any field is refused', () => {

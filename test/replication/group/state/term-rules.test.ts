@@ -12,11 +12,15 @@ const INTACT = { promise: 5, position: at(5, 100), isIntact: true, hasKeys: true
 const RESTARTED = { ...INTACT, isIntact: false };
 const UNKNOWN = { ...RESTARTED, position: undefined };
 
-function memberWith({ hasKeys, isIntact, position, promise }) {
+function memberWith({ hasKeys, id, isIntact, position, promise }) {
   const disk = { saved: [], works: true, offset: position?.offset ?? 0 };
-  const savePromise = (term) => disk.works && disk.saved.push(term) > 0;
-  const parts = { savePromise, offset: () => disk.offset, hasKeys: () => hasKeys };
-  const own = Object.assign(new OwnState(parts, promise), { isIntact, term: position?.term });
+  const save = (state) => disk.works && disk.saved.push(state.promise) > 0;
+  const own = new OwnState(
+    { save, offset: () => disk.offset, hasKeys: () => hasKeys },
+    { id, promise },
+  );
+  if (position !== ZERO) own.place(position);
+  own.isIntact = isIntact;
   return { disk, own };
 }
 
@@ -29,6 +33,7 @@ function masterWith(state, size = 3) {
     endTerm: () => events.push('end'),
     fetch: (source) => events.push(`fetch ${source?.report.seat ?? 'none'}`),
     ping: () => (disk.offset += 14),
+    makeId: () => 'abc',
   });
   const connect = (seat, report) => {
     const request = { name: 'g', size, seat, runId: 'a', accepted: 0, ...report };
@@ -141,7 +146,7 @@ describe('rule 4', () => {
     connect(2, { ...INTACT, promise: 6, position: at(6, 90) });
     expect(news()).toEqual(['fetch 2']);
     const goal = own.fetch(at(6, 90));
-    own.lose();
+    own.lose(true);
     disk.offset = 90;
     own.follow(goal, false);
     rules.step();
@@ -212,6 +217,49 @@ test('rule 8: a member refuses an earlier term, position or snapshot', () => {
   ]);
   const goal = own.admit(at(5, 150));
   expect([149, 150].map((offset) => own.takesSnapshot(goal, offset))).toEqual([false, true]);
+});
+
+describe('rule 9', () => {
+  const NEW = { ...INTACT, knowsIds: true };
+
+  test('an ID is made when all members have joined and know IDs, and the admitted one joins again', () => {
+    const { connect, news, own } = masterWith(INTACT);
+    connect(2, NEW).accept(6);
+    connect(3, INTACT);
+    expect([news().slice(2), own.id]).toEqual([['2: ADMIT 6 100', '3: ADMIT 6 100'], undefined]);
+    connect(3, NEW);
+    expect(news()).toEqual(['3: close', '2: close', '3: ADMIT 6 100 abc']);
+    connect(2, INTACT);
+    expect(news()).toEqual(['2: ADMIT 6 100']);
+  });
+
+  test('an intact master adopts the ID of one member', () => {
+    const { connect, news } = masterWith(INTACT);
+    connect(2, { ...NEW, id: 'a1' }).accept(6);
+    expect(news().at(-1)).toBe('2: ADMIT 6 100 a1');
+  });
+
+  test('a stranger with a later term does not end the term', () => {
+    const { connect, news } = masterWith({ ...INTACT, id: 'a1' });
+    connect(2, NEW).accept(6);
+    news();
+    const { refusal } = connect(3, { ...NEW, id: 'b2', promise: 9, position: at(9, 1) });
+    expect([refusal, news()]).toEqual([expect.stringContaining('its ID is a1, not b2'), []]);
+  });
+
+  test('a blank master fetches nothing until all have joined with one ID', () => {
+    const { connect, news, own, rules } = masterWith(BLANK);
+    connect(2, { ...NEW, id: 'b2' });
+    connect(3, { ...NEW, id: 'a1' });
+    expect([news(), own.id]).toEqual([[], undefined]);
+    expect(explain(rules)).toContain('seat 2 has b2, and seat 3 has a1');
+    connect(2, { ...NEW, id: 'a1' });
+    expect([news(), own.id]).toEqual([['2: close', 'fetch 3'], 'a1']);
+  });
+
+  test('a member refuses the admission of another group', () => {
+    expect(memberWith({ ...INTACT, id: 'a1' }).own.admit(at(6, 100), 'b2')).toBeUndefined();
+  });
 });
 
 describe('states that need the operator', () => {
