@@ -79,8 +79,7 @@ export class Deployment {
   }
 
   addServer(lines: readonly string[]): Host {
-    const all = [...SERVER_LINES, 'appendonly yes', ...lines];
-    return this.rig.add(all, programOf(this.setup.servers));
+    return this.rig.add([...SERVER_LINES, ...lines], programOf(this.setup.servers));
   }
 
   async setDownAfter(ms: number): Promise<void> {
@@ -129,7 +128,7 @@ export class Deployment {
     const first = machines[0]?.server;
     const group = [`synchronous-group orders ${seat} 3`, `synchronous-timeout ${downAfterMs}`];
     const role = first ? [`replicaof ${first.ip} ${PORT}`] : [];
-    const server = this.addServer([...role, ...(setup.isGroup ? group : [])]);
+    const server = this.addServer([...role, ...(setup.isGroup ? group : ['appendonly yes'])]);
     const lines = [
       `sentinel monitor m ${(first ?? server).ip} ${PORT} 2`,
       `sentinel down-after-milliseconds m ${downAfterMs}`,

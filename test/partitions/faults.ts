@@ -147,7 +147,8 @@ async function killBesideOutsider(deployment: Deployment, { master }: Roles): Pr
 /** The processes die, but the kernel's cache survives. test/simulation loses unsynced data too. */
 function powerCut(masterReturns: 'with the others' | 'last'): Fault['run'] {
   return async (deployment, { master, replica, other }) => {
-    const { servers } = deployment.rig;
+    // Members have this setting by default, and must keep it.
+    const servers = deployment.setup.isGroup ? [] : deployment.rig.servers;
     const start = (...some: Machine[]) =>
       Promise.all(some.flatMap(hostsOf).map((host) => host.start()));
     for (const server of servers) await server.configure('appendfsync always');

@@ -20,8 +20,20 @@ export const INTERRUPTIONS = [
   'pause',
 ] as const;
 const RESTARTS = ['restart', 'restart with an empty disk'] as const;
-export const ALL_FAULTS = [...INTERRUPTIONS, ...RESTARTS, 'promotion'] as const;
-export type Fault = (typeof ALL_FAULTS)[number];
+/** Every group survives these. */
+export const SINGLE_FAULTS = [...INTERRUPTIONS, ...RESTARTS, 'promotion'] as const;
+/** These end two or three processes, which only a durable group survives. */
+export const OUTAGES = [
+  'crash of two',
+  'crash of all',
+  'crash of all, and two return',
+  'shutdown of all, and two return',
+  'restart of the master while a replica is down',
+] as const;
+type Outage = (typeof OUTAGES)[number];
+export type Fault = (typeof SINGLE_FAULTS)[number] | Outage;
+
+export const isOutage = (fault: Fault): fault is Outage => OUTAGES.includes(fault as Outage);
 
 /** During these faults, the operator can also promote or repoint the victim. */
 const VICTIM_OBEYS: readonly Fault[] = ['isolated replica', 'one-way cut', 'promotion'];
@@ -30,6 +42,8 @@ const MAX_REACTION_MS = 500;
 const FAULT_MS = [500, 2800] as const;
 /** The chance that the operator leaves several masters, or an unfinished sync, to the next fault. */
 const NEGLECT = 0.25;
+/** The chance that the last member to return from an outage has lost its disk. */
+const DISK_LOSS = 0.3;
 
 export class Nemesis {
   /** The member that the operator has chosen last. */
@@ -46,16 +60,8 @@ export class Nemesis {
   }
 
   async apply(fault: Fault): Promise<void> {
-    const { random, rig } = this;
-    const victim = this.victimOf(fault);
-    this.note(`${fault}: ${victim.ip}`);
-    const end = await this.begin(fault, victim);
-    await sleep(random.below(MAX_REACTION_MS));
-    if (fault === 'promotion' || random.chance(this.failovers)) {
-      const reachable = VICTIM_OBEYS.includes(fault) ? rig.hosts : rig.except(victim);
-      const [chosen, ...others] = random.shuffled(reachable);
-      await this.promote(chosen, others.slice(0, random.between(1, others.length)));
-    }
+    const { random } = this;
+    const end = await (isOutage(fault) ? this.beginOutage(fault) : this.beginSingle(fault));
     await sleep(random.between(...FAULT_MS));
     this.note('end of the fault');
     await end();
@@ -63,9 +69,9 @@ export class Nemesis {
   }
 
   /** Leaves one master, and waits until so many replicas have confirmed a write. */
-  async recover(replicas: 1 | 2): Promise<void> {
+  async recover(replicas: 1 | 2, ...down: Host[]): Promise<void> {
     const { master, rig } = this;
-    await this.promote(master, rig.except(master));
+    await this.promote(master, rig.except(master, ...down));
     const isConfirmed = async () => {
       const client = await master.process.connect();
       try {
@@ -82,6 +88,59 @@ export class Nemesis {
     });
   }
 
+  /** @returns a function that ends the fault */
+  private async beginSingle(fault: Fault): Promise<() => unknown> {
+    const { random, rig } = this;
+    const victim = this.victimOf(fault);
+    this.note(`${fault}: ${victim.ip}`);
+    const end = await this.hit(fault, victim);
+    await sleep(random.below(MAX_REACTION_MS));
+    if (fault === 'promotion' || random.chance(this.failovers)) {
+      const reachable = VICTIM_OBEYS.includes(fault) ? rig.hosts : rig.except(victim);
+      const [chosen, ...others] = random.shuffled(reachable);
+      await this.promote(chosen, others.slice(0, random.between(1, others.length)));
+    }
+    return end;
+  }
+
+  /** Where two members are back before the third, they must serve without it. */
+  private async beginOutage(fault: Outage): Promise<() => unknown> {
+    const { master, random, rig } = this;
+    const end = (hosts: Host[], signal?: NodeJS.Signals) => {
+      this.note(`${fault}: ${signal ?? 'SIGKILL'} to ${hosts.map(({ ip }) => ip)}`);
+      return Promise.all(hosts.map((host) => host.process.kill(signal)));
+    };
+    if (fault === 'crash of two' || fault === 'crash of all') {
+      // All disks return, so it may also hit a sync, or several masters.
+      const victims = random.shuffled(rig.hosts).slice(fault === 'crash of two' ? 1 : 0);
+      await end(victims);
+      return () => this.restart(...victims);
+    }
+    await this.untilAllIntact();
+    const isStaggered = fault === 'restart of the master while a replica is down';
+    const last = random.pick(isStaggered ? rig.except(master) : rig.hosts);
+    if (isStaggered) {
+      await end([last]);
+      await sleep(random.below(MAX_REACTION_MS));
+      await end([master], random.pick(['SIGKILL', 'SIGTERM'] as const));
+    } else await end(rig.hosts, fault === 'crash of all, and two return' ? 'SIGKILL' : 'SIGTERM');
+    await this.restart(...(isStaggered ? [master] : rig.except(last)));
+    if (last === master || random.chance(this.failovers))
+      this.master = random.pick(rig.except(last));
+    await this.recover(1, last);
+    if (random.chance(DISK_LOSS)) {
+      this.note(`${last.ip} loses its disk`);
+      last.emptyDisk();
+    }
+    return () => this.restart(last);
+  }
+
+  private restart(...hosts: Host[]): Promise<unknown> {
+    const { master } = this;
+    const roleOf = (host: Host) => (host === master ? [] : ['--replicaof', master.ip, `${PORT}`]);
+    return Promise.all(hosts.map((host) => host.start(...roleOf(host))));
+  }
+
   private victimOf(fault: Fault): Host {
     const { master, random, rig } = this;
     const isMaster =
@@ -95,7 +154,7 @@ export class Nemesis {
   }
 
   /** @returns a function that ends the fault */
-  private async begin(fault: Fault, victim: Host): Promise<() => unknown> {
+  private async hit(fault: Fault, victim: Host): Promise<() => unknown> {
     const { random, rig } = this;
     const [near, far] = random.shuffled(CLIENT_MACHINES);
     const others = rig.except(victim);
@@ -123,7 +182,7 @@ export class Nemesis {
     }
   }
 
-  /** The promise covers a restart only while the other two members are intact. */
+  /** A member may lose writes, or stay away from the others' start, only while those are intact. */
   private async untilAllIntact(): Promise<void> {
     await this.recover(2);
     for (const host of this.rig.hosts) {
