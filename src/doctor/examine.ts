@@ -10,6 +10,7 @@ import { DISK } from './checks/disk.js';
 import { FAILURES } from './checks/failures.js';
 import { FULL_SYNCS } from './checks/full-syncs.js';
 import { GROUP } from './checks/group.js';
+import { GROUP_SETTINGS } from './checks/group-settings.js';
 import { GROUP_SETUP } from './checks/group-setup.js';
 import { LOAD } from './checks/load.js';
 import { MEMORY } from './checks/memory.js';
@@ -18,6 +19,7 @@ import { SENTINEL } from './checks/sentinel.js';
 import { isMember } from './group-views.js';
 import { type Failure, Reading, Unread } from './reading.js';
 import type { DoctorReport, Finding, Severity, Skipped } from './report.js';
+import { survivalOf } from './survival.js';
 
 const CHECKS = [
   DISK,
@@ -25,6 +27,7 @@ const CHECKS = [
   CLUSTER,
   GROUP,
   GROUP_SETUP,
+  GROUP_SETTINGS,
   SENTINEL,
   REPLICATION,
   LOAD,
@@ -109,9 +112,11 @@ class Report {
     const skipped = [...this.skipped.values()];
     const worst = findings[0]?.severity ?? 'notice';
     const otherwise = skipped.some(({ checks }) => checks.length === 0) ? 'unknown' : 'ok';
+    const survival = survivalOf(nodes);
     return {
       version: 1,
       status: worst === 'notice' ? otherwise : worst,
+      ...(survival !== undefined && { survival }),
       nodes: nodes.map(({ address, role }) => ({ address, role })),
       findings,
       skipped,

@@ -1,14 +1,48 @@
 /** What the readings show of a synchronous group, for its own checks and for those that must allow for it. */
+import { areStrangers } from '../replication/group/state/position.js';
+import { infoParts } from '../text/info-text.js';
 import { masterOf } from './check.js';
 import type { Reading } from './reading.js';
 
 /** The master's refusals of a join, as `master_sync_error` quotes them. */
 const WRONG_SEAT = /GROUP (Seat \d is |The master is in group )/;
+const IS_STRANGER = /GROUP The master is in another group /;
 const IS_REPLICA = /GROUP It is a replica of /;
 const IS_OUTSIDE = /^The master is in no synchronous group/;
 
+/** The directives that decide what clients get from the master. None of them holds a secret. */
+export const SHARED_DIRECTIVES = (
+  'busy-reply-threshold client-query-buffer-limit databases maxclients maxmemory maxmemory-policy min-replicas-max-lag ' +
+  'min-replicas-to-write notify-keyspace-events proto-max-bulk-len synchronous-timeout timeout'
+).split(' ');
+
+export const REPOINT = "`REPLICAOF HOST PORT` with the address of its group's master";
+
+/** Another member, as the master sees it. */
+export interface Seat {
+  readonly seat: number;
+  readonly state: string;
+  /** Empty if it is absent. */
+  readonly host: string;
+}
+
 export function isMember(node: Reading | undefined): boolean {
   return node?.text('group_name') !== undefined;
+}
+
+export function inOneGroup(a: Reading, b: Reading): boolean {
+  return (
+    isMember(a) &&
+    a.text('group_name') === b.text('group_name') &&
+    !areStrangers(a.text('group_id'), b.text('group_id'))
+  );
+}
+
+export function seatsOf(master: Reading): Seat[] {
+  return [1, 2, 3].flatMap((seat) => {
+    const { ip = '', state } = infoParts(master.text(`group_member${seat}`) ?? '');
+    return state === undefined ? [] : [{ seat, state, host: ip }];
+  });
 }
 
 /** The command that gives a server a seat in a group. */
@@ -20,7 +54,7 @@ export function takeSeat(name: string | undefined, size: string | undefined): st
 export function mistakeOf(
   replica: Reading,
   all: readonly Reading[],
-): 'wrong-seat' | 'follows-replica' | 'follows-outsider' | undefined {
+): 'wrong-seat' | 'stranger' | 'follows-replica' | 'follows-outsider' | undefined {
   if (!isMember(replica)) return undefined;
   const error = replica.text('master_sync_error') ?? '';
   const master = masterOf(replica, all).reading;
@@ -29,5 +63,6 @@ export function mistakeOf(
     replica.text('master_link_status') === 'up' && replica.text('group_promise') === '0';
   if (master ? !isMember(master) : isUnadmitted || IS_OUTSIDE.test(error))
     return 'follows-outsider';
+  if (IS_STRANGER.test(error)) return 'stranger';
   return WRONG_SEAT.test(error) ? 'wrong-seat' : undefined;
 }

@@ -1,5 +1,6 @@
 /** Sends the doctor's commands to one node. None of them touches a key or changes anything. */
 import { type Argument, CommandError, type Reply } from '../server/network/link.js';
+import { isMember, SHARED_DIRECTIVES } from './group-views.js';
 import { fieldsOf, itemsOf, Reading } from './reading.js';
 
 export type Send = (...args: Argument[]) => Promise<Reply>;
@@ -9,6 +10,7 @@ const DIRECTIVES = (
   'aclfile appenddirname backupdirname bind dbfilename dir http-bind http-port min-replicas-to-write port protected-mode ' +
   'replica-refuse-empty-master save tls-auth-clients tls-port tls-replication'
 ).split(' ');
+const MEMBER_DIRECTIVES = ['appendfsync', 'no-appendfsync-on-rewrite', ...SHARED_DIRECTIVES];
 const FUNCTIONS_MAX_BYTES = 4 * 1024 * 1024;
 
 /**
@@ -47,12 +49,13 @@ function* requestsFor(node: Reading, comparesNodes: boolean): Generator<string> 
   if (node.isInCluster && node.isRespd) yield 'CLUSTER EXPLAIN PROBLEMS';
   const hasPeers =
     node.isInCluster || node.role === 'replica' || node.number('connected_slaves') > 0;
-  if (comparesNodes && hasPeers) yield 'ACL LIST';
+  if (comparesNodes && (hasPeers || isMember(node))) yield 'ACL LIST';
 }
 
-async function readConfig({ isRedis6 }: Reading, send: Send): Promise<Reply> {
+async function readConfig(node: Reading, send: Send): Promise<Reply> {
+  const wanted = isMember(node) ? [...DIRECTIVES, ...MEMBER_DIRECTIVES] : DIRECTIVES;
   const items: Reply[] = [];
-  for (const names of isRedis6 ? DIRECTIVES.map((name) => [name]) : [DIRECTIVES])
+  for (const names of node.isRedis6 ? wanted.map((name) => [name]) : [wanted])
     items.push(...itemsOf(await send('CONFIG', 'GET', ...names)));
   return items;
 }

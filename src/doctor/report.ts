@@ -31,6 +31,8 @@ export interface DoctorReport {
   version: 1;
   /** `unknown`: there is no warning, but a node could not be read. */
   status: 'ok' | 'warning' | 'critical' | 'unknown';
+  /** Which faults the synchronous group survives. Absent if no member was read. */
+  survival?: string;
   /** The nodes that were read. */
   nodes: { address: string; role: string }[];
   /** The worst first. */

@@ -1,14 +1,14 @@
 /** The doctor's report as text. Its first line is a summary, which is all that some monitors show. */
 import type { DoctorReport, Finding } from '../../doctor/report.js';
 
-export function reportText({ findings, nodes, skipped, status }: DoctorReport): string {
+export function reportText({ findings, nodes, skipped, status, survival }: DoctorReport): string {
   const counts = (['critical', 'warning', 'notice'] as const)
     .map((level) => [findings.filter(({ severity }) => severity === level).length, level] as const)
     .filter(([count]) => count > 0)
     .map(([count, level]) => counted(count, level === 'critical' ? 'critical problem' : level));
   const partly = skipped.length > 0 ? ' Some checks could not run.' : '';
   const lines = [
-    `${status.toUpperCase()}: ${counts.join(', ') || 'no findings'}. ${counted(nodes.length, 'node')} checked.${partly}`,
+    `${status.toUpperCase()}: ${counts.join(', ') || 'no findings'}. ${counted(nodes.length, 'node')} checked.${survival ? ` ${survival}` : ''}${partly}`,
   ];
   for (const alike of grouped(findings)) {
     const { cure, id, message, page, severity } = alike[0]!;

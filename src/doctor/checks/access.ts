@@ -12,7 +12,7 @@ import {
   KEEP_SETTING,
   warningIf,
 } from '../check.js';
-import { isMember } from '../group-views.js';
+import { inOneGroup, isMember } from '../group-views.js';
 import { fieldsOf, itemsOf, type Reading, Unread } from '../reading.js';
 
 const EXPIRY_SECONDS = 14 * DAY_SECONDS;
@@ -72,7 +72,7 @@ export const ACCESS: readonly Check[] = [
       // A certificate can take the place of a password.
       if (node.config('tls-replication') === 'yes') return;
       const ofMaster = isMember(node)
-        ? 'It cannot fetch newer data from that member, as it must after a restart.'
+        ? 'It cannot fetch newer data from that member, as it may have to after a restart.'
         : 'After a failover, this node could not become its replica.';
       const effect =
         node.role === 'replica' ? 'Replication will end at the next reconnect.' : ofMaster;
@@ -116,7 +116,8 @@ export const ACCESS: readonly Check[] = [
     *find(node, all) {
       const history = node.text('master_replid');
       const peers = all.filter(
-        (other) => node.isInCluster || other.text('master_replid') === history,
+        (other) =>
+          node.isInCluster || other.text('master_replid') === history || inOneGroup(node, other),
       );
       // Each version prints the same permissions in its own way.
       const versionOf = (one: Reading) =>
@@ -133,7 +134,7 @@ export const ACCESS: readonly Check[] = [
       const message = `These users are different on ${difference.other}: ${difference.names}.`;
       const cure =
         'Users are not replicated. Decide which node has the right rules in `ACL LIST`, and send the other nodes `ACL SETUSER NAME reset RULES`. In a shell, quote each rule. Delete a user that is not needed with ACL DELUSER. Make the same change in the ACL file or the configuration file.';
-      yield found(warningIf(failsOver(node, all)), [message, cure], difference);
+      yield found(warningIf(failsOver(node, all) || isMember(node)), [message, cure], difference);
     },
   },
   {

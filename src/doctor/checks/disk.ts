@@ -23,7 +23,7 @@ export const DISK: readonly Check[] = [
       }
       const ofAof = /AOF file: (.*?)\.?$/.exec(refusal)?.[1];
       const why = ofAof ? `the AOF cannot be written: ${ofAof}` : 'the last save failed';
-      const cure = ofAof ? REPAIR : `${REPAIR} Then send \`BGSAVE\`.`;
+      const cure = ofAof ? aofCure(ofAof) : `${REPAIR} Then send \`BGSAVE\`.`;
       yield found('critical', [`Writes are refused with MISCONF, because ${why}.`, cure], {
         refusal,
       });
@@ -155,6 +155,13 @@ export const DISK: readonly Check[] = [
     },
   },
 ];
+
+/** Only a member of a synchronous group refuses writes for the first two reasons. */
+function aofCure(reason: string): string {
+  if (reason.includes('fsync has not finished'))
+    return "Check the disk, which hangs or is overloaded. The kernel's log may have the cause. The server continues when the fsync ends.";
+  return reason.includes('deleted or replaced') ? 'Cure the finding aof-unhealthy.' : REPAIR;
+}
 
 /** The value of a directive that names a file or directory, or else a placeholder. */
 function placeOf(node: Reading, directive: string): string {

@@ -1,10 +1,9 @@
 /** Checks of an operator's mistakes in a synchronous group: its seats, its master, and replicas outside it. */
 import { type Check, FOLLOW_NEW_MASTER, found, KEEP_SETTING, masterOf } from '../check.js';
-import { isMember, mistakeOf, takeSeat } from '../group-views.js';
+import { isMember, mistakeOf, REPOINT, takeSeat } from '../group-views.js';
 import type { Reading } from '../reading.js';
 import { monitoredWith, readingOf } from '../sentinel-views.js';
 
-const REPOINT = "`REPLICAOF HOST PORT` with the address of its group's master";
 const LEAVE = '`CONFIG SET synchronous-group ""`';
 
 export const GROUP_SETUP: readonly Check[] = [
@@ -24,6 +23,17 @@ export const GROUP_SETUP: readonly Check[] = [
       yield found('warning', [
         `This server has 'synchronous-group ${ownName} ${node.text('group_seat')} ${ownSize}'. ${error}`,
         `${change} ${takeSeat(name, size)} with a seat that no other server has, and \`CONFIG REWRITE\`.`,
+      ]);
+    },
+  },
+  {
+    id: 'group-stranger',
+    on: 'replica',
+    *find(node, all) {
+      if (mistakeOf(node, all) !== 'stranger') return;
+      yield found('warning', [
+        `This member has the data of another group than its master ${masterOf(node, all).address}, and keeps it. ${node.text('master_sync_error')}`,
+        `Send it ${REPOINT}, whose INFO has group_id:${node.text('group_id')}, and \`CONFIG REWRITE\`. If it is meant to change groups instead, wait until its present master shows group_serving:1. Then stop this server, move its files to a safe place, and start it with an empty data directory.`,
       ]);
     },
   },

@@ -1,14 +1,12 @@
 /** Checks of whether a synchronous group serves, and would survive a fault. */
-import { infoParts } from '../../text/info-text.js';
 import { type Check, FOLLOW_NEW_MASTER, found } from '../check.js';
-import { takeSeat } from '../group-views.js';
+import { REPOINT, type Seat, seatsOf, takeSeat } from '../group-views.js';
 import type { Reading } from '../reading.js';
 import { monitoredWith } from '../sentinel-views.js';
 
-interface Seat {
-  readonly seat: number;
-  readonly state: string;
-}
+/** How `group_waiting` begins if no missing member is the cause. */
+const OWN_DISK = 'The master waits for its own disk';
+const TWO_IDS = 'The members are of two groups';
 
 export const GROUP: readonly Check[] = [
   {
@@ -19,14 +17,9 @@ export const GROUP: readonly Check[] = [
       const monitored = monitoredWith(node, all);
       // The Sentinels send it no clients, and will make it a replica.
       if (monitored && monitored.master !== node) return;
-      const seats = weakSeats(node);
-      const isAlone = seats.filter(isLost).length === 2;
-      const cure = seats.some(isLost)
-        ? lostCure(node, isAlone ? `${failoverCure(monitored?.name)} ` : '')
-        : `If the message names a cure, follow it. Otherwise ${connectedCure(seats)}`;
       yield found('critical', [
         `This master of the synchronous group ${node.text('group_name')} does not serve. ${node.text('group_waiting')}`,
-        cure,
+        downCure(node, monitored?.name),
       ]);
     },
   },
@@ -63,12 +56,29 @@ export const GROUP: readonly Check[] = [
   },
 ];
 
+/** @param name under which Sentinels monitor the master */
+function downCure(master: Reading, name: string | undefined): string {
+  const reason = master.text('group_waiting') ?? '';
+  const seats = weakSeats(master);
+  const lost = seats.filter(isLost).length;
+  if (reason.startsWith(TWO_IDS))
+    return `Do not empty either member. The stranger is the one that has the same group_id in INFO as another group's master. Send it ${REPOINT}, and \`CONFIG REWRITE\`. Then start the member whose seat it had taken.`;
+  if (reason.startsWith(OWN_DISK)) {
+    const repair =
+      "Check this master's disk, and cure its other findings. It then serves again by itself.";
+    return lost > 0 || master.text('group_size') === '2'
+      ? repair
+      : `${repair} ${failoverCure(name, 'If the repair takes long and both other members run')}`;
+  }
+  if (lost === 0)
+    return `If the message names a cure, follow it. Otherwise ${connectedCure(seats)}`;
+  const cutOff = failoverCure(name, 'If both other members run but cannot reach this master');
+  return `${lostCure(master, lost === 2 ? `${cutOff} ` : '')} That may lose acknowledged writes.`;
+}
+
 /** The other seats that do not acknowledge. One that does is also intact. */
 function weakSeats(master: Reading): Seat[] {
-  return [1, 2, 3].flatMap((seat) => {
-    const { state } = infoParts(master.text(`group_member${seat}`) ?? '');
-    return state === undefined || state === 'acknowledging' ? [] : [{ seat, state }];
-  });
+  return seatsOf(master).filter(({ state }) => state !== 'acknowledging');
 }
 
 function isLost({ state }: Seat): boolean {
@@ -91,9 +101,8 @@ function lostCure(master: Reading, advice = ''): string {
   return `Start each missing member. If it does not start, its log says why. If it runs, run the doctor on it. If its INFO has no group_name, send it ${join} and \`CONFIG REWRITE\`. ${advice}Only if a member is lost for good, make sure that it cannot return, and start an empty server with its seat.`;
 }
 
-/** For a master that no member reaches. @param name under which Sentinels monitor it */
-function failoverCure(name: string | undefined): string {
-  const cutOff = 'If both other members run but cannot reach this master';
-  if (name !== undefined) return `${cutOff}, send one Sentinel \`SENTINEL FAILOVER ${name}\`.`;
-  return `If Sentinels monitor this master, run the doctor on a Sentinel instead. If another member is the master already, send this one \`REPLICAOF HOST PORT\` with its address. ${cutOff}, send one of them \`REPLICAOF NO ONE\`. ${FOLLOW_NEW_MASTER}`;
+/** @param name under which Sentinels monitor the master */
+function failoverCure(name: string | undefined, condition: string): string {
+  if (name !== undefined) return `${condition}, send one Sentinel \`SENTINEL FAILOVER ${name}\`.`;
+  return `If Sentinels monitor this master, run the doctor on a Sentinel instead. If another member is the master already, send this one \`REPLICAOF HOST PORT\` with its address. ${condition}, send one of them \`REPLICAOF NO ONE\`. ${FOLLOW_NEW_MASTER}`;
 }

@@ -1,9 +1,18 @@
 /** The cures for synchronous groups, which only respd has. */
-import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  cpSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { info, signal, stop } from '../../scenarios/servers.js';
 import type { TcpProcess } from '../../support/tcp-process.js';
+import { report } from '../harness.js';
 import { PUBLIC } from './access.js';
 import type { Case, Cure } from './cure.js';
 import { PASSWORDS, restart, sendToSentinels } from './replication.js';
@@ -83,6 +92,20 @@ async function promoteExtra({ nodes }: Scene): Promise<void> {
   for (const node of nodes.slice(0, 3)) await node.text(`REPLICAOF 127.0.0.1 ${nodes[3].port}`);
 }
 
+/** Puts a member of a second group of the same name in the place of seat 3. */
+async function startStranger({ nodes, servers }: Scene) {
+  const home = await servers.start('synchronous-group g 1 3');
+  const join = (seat: number) =>
+    servers.start(`synchronous-group g ${seat} 3`, `replicaof 127.0.0.1 ${home.port}`);
+  await join(2);
+  const stranger = await join(3);
+  await stranger.until('INFO', 'group_id:');
+  await home.text('SET theirs 1');
+  await stop(nodes[2]);
+  await stranger.text(`REPLICAOF 127.0.0.1 ${nodes[0].port}`);
+  return { home, stranger };
+}
+
 async function withExtra(scene: Scene): Promise<void> {
   await groupOf(3)(scene);
   await scene.startReplica();
@@ -116,11 +139,11 @@ const SERVICE: Case[] = [
   },
   {
     finding: 'critical group-down',
-    about: 'one member is down, and the master restarts',
+    about: 'one member is down, and the master loses its disk',
     lines: ['min-replicas-to-write 1'],
     async cause({ master, nodes, replica }) {
       await stop(replica);
-      await restart(master);
+      await reinstall(master, 'synchronous-group g 1 3');
       await nodes[1].until('INFO', 'group_waiting:');
     },
     async follow(cure, { nodes, replica }) {
@@ -208,6 +231,37 @@ const SERVICE: Case[] = [
     },
   },
   {
+    finding: 'critical group-down',
+    about: "the master's AOF has been replaced",
+    async cause({ master }) {
+      const folder = join(master.dir, 'appendonlydir');
+      renameSync(folder, `${folder}.old`);
+      cpSync(`${folder}.old`, folder, { recursive: true });
+    },
+    async follow(cure) {
+      cure.says("Check this master's disk, and cure its other findings");
+      (await cure.next('critical disk-refuses')).says('aof-unhealthy');
+      await (await cure.next('warning aof-unhealthy')).send('BGREWRITEAOF');
+    },
+  },
+  {
+    finding: 'critical group-down',
+    about: 'an empty master is offered two IDs',
+    async cause(scene) {
+      const caused = await startStranger(scene);
+      await reinstall(scene.master, 'synchronous-group g 1 3');
+      await scene.master.until('INFO', 'two groups');
+      return caused;
+    },
+    async follow(cure, { replica }, { home, stranger }) {
+      await repoint(cure, [stranger], home);
+      await home.until('INFO', 'group_acknowledging_members:2');
+      expect(await stranger.text('GET theirs')).toBe('1');
+      cure.says('start the member whose seat it had taken');
+      await replica.run();
+    },
+  },
+  {
     finding: 'critical group-file',
     about: 'a member cannot save the next term',
     async cause(scene) {
@@ -228,7 +282,7 @@ const SERVICE: Case[] = [
   {
     finding: 'warning group-at-risk',
     about: "a member has another's disk, and does not start",
-    lines: ['appendonly no', PUBLIC, ...PASSWORDS],
+    lines: [PUBLIC, ...PASSWORDS],
     async cause({ nodes, replica }) {
       await stop(replica);
       copyFileSync(join(nodes[1].dir, 'group.conf'), join(replica.dir, 'group.conf'));
@@ -313,7 +367,69 @@ const SERVICE: Case[] = [
   },
 ];
 
+const SETTINGS: Case[] = [
+  ...['appendonly no', 'appendfsync everysec', 'no-appendfsync-on-rewrite yes'].map(
+    (line): Case => ({
+      finding: 'warning group-not-durable',
+      about: line,
+      lines: [line],
+      async follow(cure, { nodes }) {
+        expect([cure.findings.length, cure.others]).toEqual([3, []]);
+        if (line === 'appendonly no') await cure.send('CONFIG SET appendonly');
+        for (const node of nodes)
+          await node.until('INFO', /aof_rewrite_in_progress:0\s+aof_rewrite_scheduled:0/);
+        await cure.send('CONFIG SET appendfsync');
+      },
+    }),
+  ),
+  {
+    finding: 'warning group-evicts',
+    about: 'the settings of a cache',
+    lines: ['maxmemory 100mb', 'maxmemory-policy allkeys-lru'],
+    follow: (cure) => cure.send('CONFIG SET maxmemory-policy'),
+  },
+  {
+    finding: 'warning group-settings-differ',
+    about: 'only the master sends keyspace events, and a Sentinel is asked',
+    deployment: underSentinels(),
+    cause: ({ master }) => master.text('CONFIG SET notify-keyspace-events Ex'),
+    async follow(cure, scene) {
+      await cure.send('CONFIG SET', { NAME: 'notify-keyspace-events', VALUE: 'Ex' });
+      for (const target of [scene.replica, scene.master, scene.sentinels[0]])
+        expect((await report(target)).survival).toContain(
+          'survives one lost member, and a power cut of all.',
+        );
+    },
+  },
+];
+
 const SETUP: Case[] = [
+  ...['returns to its group', 'changes groups'].map(
+    (outcome): Case => ({
+      finding: 'warning group-stranger',
+      about: `a member of another group of the same name ${outcome}`,
+      async cause(scene) {
+        const caused = await startStranger(scene);
+        scene.target = caused.stranger;
+        return caused;
+      },
+      async follow(cure, scene, { home, stranger }) {
+        expect(cure.others).toMatchObject([{ id: 'group-at-risk' }]);
+        cure.says(`group_id:${await info(home, 'group_id')}`);
+        scene.target = scene.master;
+        if (outcome === 'changes groups') {
+          cure.says('start it with an empty data directory');
+          await stranger.text('CONFIG REWRITE');
+          await reinstall(stranger, 'synchronous-group g 3 3');
+          scene.nodes[2] = scene.replica = stranger;
+        } else {
+          await repoint(cure, [stranger], home);
+          await home.until('INFO', 'group_acknowledging_members:2');
+          await scene.replica.run();
+        }
+      },
+    }),
+  ),
   ...[
     ["the master's configuration", 'g 1 3'],
     ["another replica's configuration", 'g 2 3'],
@@ -417,7 +533,7 @@ const SETUP: Case[] = [
   },
 ];
 
-export const GROUP: readonly Case[] = [...SERVICE, ...SETUP].map((one) => ({
+export const GROUP: readonly Case[] = [...SERVICE, ...SETTINGS, ...SETUP].map((one) => ({
   only: 'respd',
   deployment: groupOf(3),
   ...one,

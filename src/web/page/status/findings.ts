@@ -50,7 +50,7 @@ async function nextRound() {
     );
 }
 
-function show({ findings, skipped, status }: DoctorReport) {
+function show({ findings, skipped, status, survival }: DoctorReport) {
   const problems = findings.filter(({ severity }) => severity !== 'notice');
   const notices = findings.slice(problems.length);
   byId('banner').replaceChildren(
@@ -68,6 +68,7 @@ function show({ findings, skipped, status }: DoctorReport) {
       'div',
       { class: 'panel' },
       el('h2', {}, problems.length > 0 ? 'Problems' : verdict),
+      survival && el('p', {}, survival),
       ...problems.map(findingItem),
       summary &&
         el(

@@ -1,0 +1,89 @@
+/** Checks of the settings of a synchronous group's members. Settings are not replicated. */
+import { weakSetting } from '../../server/config/types/group.js';
+import { humanBytes } from '../../text/memory-units.js';
+import { type Check, found, KEEP_SETTING } from '../check.js';
+import { inOneGroup, isMember, SHARED_DIRECTIVES } from '../group-views.js';
+import type { Reading } from '../reading.js';
+
+/** `maxmemory auto` gives slightly different limits on machines of one type. */
+const SAME_MEMORY_SHARE = 0.95;
+const FSYNC_ALWAYS = '`CONFIG SET appendfsync always no-appendfsync-on-rewrite no`';
+
+export const GROUP_SETTINGS: readonly Check[] = [
+  {
+    id: 'group-not-durable',
+    on: 'server',
+    *find(node) {
+      if (!isMember(node) || node.text('group_durable') === '1') return;
+      const appendonly = node.text('aof_enabled') === '1';
+      const setting = weakSetting({
+        appendonly,
+        // INFO alone shows the weakest setting, also to a user who may not run CONFIG GET.
+        appendfsync: appendonly && node.config('appendfsync')!,
+        'no-appendfsync-on-rewrite':
+          appendonly && node.config('no-appendfsync-on-rewrite') === 'yes',
+      });
+      if (setting === undefined) return;
+      // With `always`, it would acknowledge nothing until its first AOF is complete.
+      const send = appendonly
+        ? 'Send'
+        : 'Send `CONFIG SET appendonly yes appendfsync everysec`. When INFO shows aof_rewrite_in_progress:0 and aof_rewrite_scheduled:0, send';
+      yield found(
+        'warning',
+        [
+          `This member has '${setting}', so it acknowledges writes that are not on its disk. They can be lost if it crashes and another member fails too.`,
+          `${send} ${FSYNC_ALWAYS}. ${KEEP_SETTING}`,
+        ],
+        { setting },
+      );
+    },
+  },
+  {
+    id: 'group-evicts',
+    on: 'server',
+    *find(node) {
+      const [maxmemory, policy = ''] = [node.number('maxmemory'), node.text('maxmemory_policy')];
+      if (!isMember(node) || !(maxmemory > 0) || policy === 'noeviction') return;
+      const keys = policy.startsWith('volatile') ? 'keys with a TTL, such as locks,' : 'keys';
+      yield found(
+        'warning',
+        [
+          `This member has maxmemory-policy ${policy}. As the master, it deletes ${keys} on all members when it reaches maxmemory ${humanBytes(maxmemory)}, although their writes were acknowledged.`,
+          `Unless those keys may be lost, send \`CONFIG SET maxmemory-policy noeviction\`. Writes are then refused at the limit. ${KEEP_SETTING}`,
+        ],
+        { maxmemory, policy },
+      );
+    },
+  },
+  {
+    id: 'group-settings-differ',
+    on: 'server',
+    *find(node, all) {
+      const peers = all.filter((peer) => inOneGroup(node, peer) && peer.has('CONFIG GET'));
+      const other = peers.find(({ role }) => role === 'master') ?? peers[0];
+      if (other === undefined || other === node) return;
+      const names = SHARED_DIRECTIVES.filter((name) => differs(name, node, other));
+      if (names.length === 0) return;
+      const values = names.map(
+        (name) => `${name} is '${node.config(name)}' here and '${other.config(name)}' there`,
+      );
+      const fixed = names.includes('databases')
+        ? ' The number of databases changes only at a restart.'
+        : '';
+      yield found(
+        'warning',
+        [
+          `This member's settings differ from those of ${other.address}, so a failover would change how the group behaves: ${values.join('; ')}.`,
+          `Decide which value is right, and send the other members \`CONFIG SET NAME VALUE\`. A lower maxmemory can evict keys or refuse writes at once. ${KEEP_SETTING}${fixed}`,
+        ],
+        { other: other.address, names: names.join(', ') },
+      );
+    },
+  },
+];
+
+function differs(name: string, a: Reading, b: Reading): boolean {
+  if (name !== 'maxmemory') return a.config(name) !== b.config(name);
+  const limits = [a.number(name), b.number(name)];
+  return Math.min(...limits) < SAME_MEMORY_SHARE * Math.max(...limits);
+}
