@@ -11,7 +11,7 @@ async function groupMetrics({ server }): Promise<string[]> {
   return (await ask(server.httpPort, '/metrics')).text.match(/(?<=^redis_)group_.*/gm) ?? [];
 }
 
-it('has the metrics of a group only on its members', async () => {
+it('has the metrics of a group on its members', async () => {
   const master = await start({ 'synchronous-group': 'orders 1 3' });
   const replicaof = `127.0.0.1 ${master.port}`;
   const second = await start({ 'synchronous-group': 'orders 2 3', replicaof });
@@ -21,7 +21,7 @@ it('has the metrics of a group only on its members', async () => {
   await third.server.close();
   await expect.poll(() => master.field('group_acknowledging_members')).toBe(1);
   const term = await master.field('group_term');
-  const own = ['group_size 3', `group_data_term ${term}`, 'group_intact 1'];
+  const own = ['group_size 3', `group_data_term ${term}`, 'group_intact 1', 'group_durable 0'];
   expect(await groupMetrics(master)).toEqual([
     ...own,
     `group_term ${term}`,
@@ -38,7 +38,15 @@ it('has the metrics of a group only on its members', async () => {
     'group_member_intact{seat="3"} 0',
   ]);
   expect(await groupMetrics(second)).toEqual([...own, 'group_info{name="orders",seat="2"} 1']);
-  expect(await groupMetrics(await start())).toEqual([]);
+});
+
+it('has them as 0 while the mode is off, although INFO does not', async () => {
+  const node = await start({ dir: opened.folder(), 'synchronous-group': 'orders 1 3' });
+  const unlabeled = (await groupMetrics(node)).filter((line) => !line.includes('{'));
+  expect(unlabeled).toContain('group_durable 1');
+  await node.send('CONFIG', 'SET', 'synchronous-group', '');
+  expect(await groupMetrics(node)).toEqual(unlabeled.map((line) => line.replace(/ .*/, ' 0')));
+  expect(await node.info()).not.toContain('group_');
 });
 
 it('stays healthy on a master that does not serve, so that its members can reach it', async () => {
@@ -59,5 +67,9 @@ it('refuses to read keys on such a master, so that the status does not wait for 
   });
   for (const route of ['overview', 'clients', 'cluster-slowlog', 'databases', 'channels'])
     expect((await visitor.ask(route)).status, route).toBe(200);
-  expect((await visitor.ask('doctor')).json.findings[0].id).toBe('group-down');
+  const { findings, survival } = (await visitor.ask('doctor')).json;
+  expect([findings[0].id, survival]).toEqual([
+    'group-down',
+    expect.stringContaining('its master does not serve'),
+  ]);
 });

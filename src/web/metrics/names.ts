@@ -132,6 +132,7 @@ export const GAUGES: Readonly<Record<string, string>> = {
   group_size: 'group_size',
   group_data_term: 'group_data_term',
   group_intact: 'group_intact',
+  group_durable: 'group_durable',
   group_term: 'group_term',
   group_serving: 'group_serving',
   group_acknowledging_members: 'group_acknowledging_members',

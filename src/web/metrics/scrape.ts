@@ -17,6 +17,17 @@ const WORDS: Readonly<Record<string, number>> = { ok: 1, up: 1, err: 0, fail: 0,
 const MASTER_LINK_FIELDS =
   /^(master_(link_status|last_io_seconds_ago|sync_in_progress)|slave_repl_offset)$/;
 const CONFIG_GAUGES = ['maxclients', 'maxmemory', 'io-threads'];
+/** The fields of a synchronous group, which INFO lacks while the mode is off. */
+const GROUP_OFF: InfoFields = new Map([
+  [
+    'replication',
+    new Map(
+      Object.keys({ ...GAUGES, ...COUNTERS })
+        .filter((field) => field.startsWith('group_'))
+        .map((field) => [field, '0']),
+    ),
+  ],
+]);
 
 /**
  * @returns the response body and its content type
@@ -194,7 +205,11 @@ function addReplication(metrics: Metrics, info: InfoFields): void {
 
 function addGroup(metrics: Metrics, info: InfoFields): void {
   const name = infoField(info, 'group_name');
-  if (name === undefined) return;
+  if (name === undefined) {
+    // An alert on a value cannot fire while its metric is absent.
+    addFields(metrics, GROUP_OFF);
+    return;
+  }
   const own = { name, seat: infoField(info, 'group_seat') ?? '' };
   metrics.add('gauge', 'group_info', "The member's synchronous group and seat.", [[own, 1]]);
   const states: Sample[] = [];
