@@ -165,19 +165,24 @@ const STORIES: Readonly<Record<string, Story>> = {
     if (wasDurable) await operator.setPolicy(victim, 'always');
   },
 
-  /** A member loses its power while it writes the AOF of a diskless full sync. */
-  async slowBase(stage, m, a, b) {
+  /** A replica needs a diskless full sync within its term, and loses its power while it writes the new AOF. */
+  async slowBase(stage, m, a) {
     const { operator, script } = stage;
-    const mend = stage.part(m, a, b);
-    script.spawn(operator.send(m, ['SET', 'tail', 'x']));
-    await stage.takeOver(a, b);
     const slow = ['repl-diskless-load', 'swapdb', 'rdb-key-save-delay', '100000'];
-    await operator.send(m, ['CONFIG', 'SET', ...slow]);
+    await operator.send(a, ['CONFIG', 'SET', ...slow]);
+    const mend = stage.part(m, a);
+    await operator.send(
+      m,
+      ['CONFIG', 'SET', 'repl-backlog-size', '16384'],
+      ['CLIENT', 'KILL', 'TYPE', 'replica'],
+    );
+    await operator.send(m, ['SET', 'tail', 'x'.repeat(100_000)], ['DEL', 'tail']);
+    await script.sleep(50);
     mend();
-    await stage.during('load', m, operator.point(m, a));
-    await script.sleep(100);
-    await stage.restart(m, 'power');
-    await operator.send(m, ['CONFIG', 'SET', 'rdb-key-save-delay', '0']);
+    await stage.during('load', a, operator.send(a, ['CLIENT', 'KILL', 'TYPE', 'master']));
+    await script.sleep(150);
+    await stage.restart(a, 'power');
+    await operator.send(a, ['CONFIG', 'SET', 'rdb-key-save-delay', '0']);
   },
 
   /** A member of another group is the first to join a master that restarts. */
