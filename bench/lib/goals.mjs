@@ -23,8 +23,11 @@ export const GOALS = {
   speedMedian: [1.15, 0.75, 0.55],
   /** Extra CPU time of an unpipelined GET over a Node.js server that sends a constant reply. */
   aboveBareUs: 0.5,
-  /** A group's CPU time per SET, relative to respd without a group, and to Redis with WAIT 1. */
-  group: { ofPlain: 1.25, ofWait: 1 },
+  /**
+   * With `appendonly no`, a group's CPU time per SET relative to respd without a group, and to Redis with
+   * WAIT 1. Then a lower bound: a durable group's SETs a second, relative to Redis with WAITAOF and to etcd.
+   */
+  group: { ofPlain: 1.25, ofWait: 1, minOfPeers: 2 },
   /** CPU time to add, process and complete a BullMQ job. */
   jobRatio: 1,
   /** The peak RSS of a server's first 30,000 jobs, and the CPU time of the last 10,000 of them. */

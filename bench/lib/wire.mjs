@@ -212,6 +212,7 @@ export class ReplyCounter {
  * @param {number} [plan.until]
  * @param {AbortSignal} [plan.signal] stops the load early
  * @param {number} [plan.perSecond] rate limit in commands per second
+ * @param {(sentAt: number) => void} [plan.onBatch] is called when a batch has all its replies
  * @returns {Promise<{ sent: number, seconds: number }>} rejects on an error reply
  */
 export async function drive(plan) {
@@ -244,17 +245,18 @@ export async function drive(plan) {
 /** @typedef {{ bytes: Buffer | Buffer[], replies: number }} Batch */
 
 /**
- * @param {{ port: number, ca?: Buffer, allowsErrors?: boolean }} plan
+ * @param {{ port: number, ca?: Buffer, allowsErrors?: boolean, onBatch?: (sentAt: number) => void }} plan
  * @param {() => Batch | undefined} nextBatch
  * @param {() => number} wait
  * @returns {Promise<void>}
  */
-function driveOne({ port, ca, allowsErrors }, nextBatch, wait) {
+function driveOne({ port, ca, allowsErrors, onBatch }, nextBatch, wait) {
   return new Promise((resolve, reject) => {
     const counter = new ReplyCounter();
     const address = { port, host: '127.0.0.1' };
     const socket = (ca ? connectTls({ ...address, ca }) : createConnection(address)).setNoDelay();
     let expected = 0;
+    let sentAt = 0;
     const send = () => {
       const ms = wait();
       if (ms >= 1) {
@@ -268,6 +270,7 @@ function driveOne({ port, ca, allowsErrors }, nextBatch, wait) {
         return;
       }
       expected += batch.replies;
+      if (onBatch) sentAt = performance.now();
       if (Array.isArray(batch.bytes)) {
         socket.cork();
         for (const part of batch.bytes) socket.write(part);
@@ -279,7 +282,10 @@ function driveOne({ port, ca, allowsErrors }, nextBatch, wait) {
       counter.push(chunk);
       if (counter.errorDone && !allowsErrors)
         socket.destroy(new Error(`The server answered: ${counter.error}`));
-      else if (counter.count === expected) send();
+      else if (counter.count === expected) {
+        onBatch?.(sentAt);
+        send();
+      }
     });
     socket.once('error', reject);
     socket.once('close', () => reject(new Error('The server closed the connection under load.')));
