@@ -38,6 +38,11 @@ export function inOneGroup(a: Reading, b: Reading): boolean {
   );
 }
 
+/** Whether a master without an ID waits because one of its members is of another group. */
+export function isOfferedTwoIds(master: Reading | undefined): boolean {
+  return master?.text('group_waiting')?.startsWith('The members are of two groups') === true;
+}
+
 export function seatsOf(master: Reading): Seat[] {
   return [1, 2, 3].flatMap((seat) => {
     const { ip = '', state } = infoParts(master.text(`group_member${seat}`) ?? '');

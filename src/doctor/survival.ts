@@ -40,10 +40,10 @@ function serves(node: Reading): boolean {
 
 function describe(node: Reading, group: string, all: readonly Reading[]): string {
   if (mistakeOf(node, all) === 'follows-outsider')
-    return `The ${group} may not survive any fault (a member follows a master outside it).`;
+    return `The ${group} may not survive a fault (a member follows a master outside it).`;
   if (node.role !== 'master')
     return `What the ${group} survives is unknown (its master was not read).`;
-  if (!serves(node)) return `The ${group} may not survive any fault (its master does not serve).`;
+  if (!serves(node)) return `The ${group} may not survive a fault (its master does not serve).`;
   const faults = [...losses(node, all), powerCut(node, all)];
   const survived = faults.filter(({ doubts }) => doubts.length === 0).map(({ name }) => name);
   const doubtful = faults.filter((fault) => fault.doubts.length > 0 && !fault.isUnknown);

@@ -109,7 +109,7 @@ describe('what it survives', () => {
     second.dies(false);
     await master.shows('group_serving', '0');
     const report = await look(rig, [master]);
-    expect(report.survival).toBe(`${GROUP} may not survive any fault (its master does not serve).`);
+    expect(report.survival).toBe(`${GROUP} may not survive a fault (its master does not serve).`);
     expect(report.findings[0].cure).toMatch(/empty server with its seat\. That may lose/);
   });
 
@@ -139,7 +139,7 @@ describe('what it survives', () => {
   test('members of a master outside the group', async () => {
     const rig = await servers(['', 'orders 2 3', 'orders 3 3']);
     expect(await survival(rig)).toBe(
-      `${GROUP} may not survive any fault (a member follows a master outside it).`,
+      `${GROUP} may not survive a fault (a member follows a master outside it).`,
     );
   });
 

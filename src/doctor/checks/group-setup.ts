@@ -1,6 +1,6 @@
 /** Checks of an operator's mistakes in a synchronous group: its seats, its master, and replicas outside it. */
 import { type Check, FOLLOW_NEW_MASTER, found, KEEP_SETTING, masterOf } from '../check.js';
-import { isMember, mistakeOf, REPOINT, takeSeat } from '../group-views.js';
+import { isMember, isOfferedTwoIds, mistakeOf, REPOINT, takeSeat } from '../group-views.js';
 import type { Reading } from '../reading.js';
 import { monitoredWith, readingOf } from '../sentinel-views.js';
 
@@ -12,6 +12,8 @@ export const GROUP_SETUP: readonly Check[] = [
     on: 'replica',
     *find(node, all) {
       if (mistakeOf(node, all) !== 'wrong-seat') return;
+      // The stranger may hold this member's rightful seat. The master's finding has the cure.
+      if (isOfferedTwoIds(masterOf(node, all).reading)) return;
       const error = node.text('master_sync_error')!;
       const [ownName, ownSize] = [node.text('group_name'), node.text('group_size')];
       const [, name = ownName, size = ownSize] = /in group (\S+) of size (\d)/.exec(error) ?? [];

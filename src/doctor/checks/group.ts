@@ -1,12 +1,10 @@
 /** Checks of whether a synchronous group serves, and would survive a fault. */
 import { type Check, FOLLOW_NEW_MASTER, found } from '../check.js';
-import { REPOINT, type Seat, seatsOf, takeSeat } from '../group-views.js';
+import { isOfferedTwoIds, REPOINT, type Seat, seatsOf, takeSeat } from '../group-views.js';
 import type { Reading } from '../reading.js';
 import { monitoredWith } from '../sentinel-views.js';
 
-/** How `group_waiting` begins if no missing member is the cause. */
 const OWN_DISK = 'The master waits for its own disk';
-const TWO_IDS = 'The members are of two groups';
 
 export const GROUP: readonly Check[] = [
   {
@@ -58,12 +56,11 @@ export const GROUP: readonly Check[] = [
 
 /** @param name under which Sentinels monitor the master */
 function downCure(master: Reading, name: string | undefined): string {
-  const reason = master.text('group_waiting') ?? '';
   const seats = weakSeats(master);
   const lost = seats.filter(isLost).length;
-  if (reason.startsWith(TWO_IDS))
-    return `Do not empty either member. The stranger is the one that has the same group_id in INFO as another group's master. Send it ${REPOINT}, and \`CONFIG REWRITE\`. Then start the member whose seat it had taken.`;
-  if (reason.startsWith(OWN_DISK)) {
+  if (isOfferedTwoIds(master))
+    return `Do not empty either member. The stranger is the one that has the same group_id in INFO as another group's master. Send it ${REPOINT}, and \`CONFIG REWRITE\`. Then start the member whose seat it had taken, unless that one runs.`;
+  if (master.text('group_waiting')?.startsWith(OWN_DISK)) {
     const repair =
       "Check this master's disk, and cure its other findings. It then serves again by itself.";
     return lost > 0 || master.text('group_size') === '2'

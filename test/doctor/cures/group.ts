@@ -15,7 +15,7 @@ import type { TcpProcess } from '../../support/tcp-process.js';
 import { report } from '../harness.js';
 import { PUBLIC } from './access.js';
 import type { Case, Cure } from './cure.js';
-import { PASSWORDS, restart, sendToSentinels } from './replication.js';
+import { PASSWORDS, sendToSentinels } from './replication.js';
 import { addSentinels, type Scene } from './scene.js';
 
 const DIRECTIVE = /^synchronous-group .*/m;
@@ -251,14 +251,16 @@ const SERVICE: Case[] = [
       const caused = await startStranger(scene);
       await reinstall(scene.master, 'synchronous-group g 1 3');
       await scene.master.until('INFO', 'two groups');
+      await scene.replica.run();
+      await scene.replica.until('INFO', 'Seat 3 is taken');
+      scene.target = scene.replica;
       return caused;
     },
-    async follow(cure, { replica }, { home, stranger }) {
+    async follow(cure, _scene, { home, stranger }) {
+      expect(cure.others.map(({ id }) => id)).not.toContain('group-refused');
       await repoint(cure, [stranger], home);
       await home.until('INFO', 'group_acknowledging_members:2');
       expect(await stranger.text('GET theirs')).toBe('1');
-      cure.says('start the member whose seat it had taken');
-      await replica.run();
     },
   },
   {
@@ -268,7 +270,7 @@ const SERVICE: Case[] = [
       const { master, replica } = scene;
       rmSync(join(replica.dir, 'group.conf'));
       mkdirSync(join(replica.dir, 'group.conf'));
-      await restart(master);
+      await reinstall(master, 'synchronous-group g 1 3');
       // The member is connected only for a moment in each attempt, so the master can only name it.
       await master.until('INFO', `Seat 3 (${replica.address}) cannot write its group.conf`);
       scene.target = replica;

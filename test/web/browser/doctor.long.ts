@@ -39,6 +39,12 @@ describeUi("the doctor's findings", (ui) => {
     await ui.page.locator('#clock').waitFor({ state: 'hidden' });
   });
 
+  it.skipIf(ui.isCluster)('says what a synchronous group survives', async () => {
+    const server = await opened.server({ 'http-port': 'any', 'synchronous-group': 'orders 1 3' });
+    await ui.page.goto(`http://127.0.0.1:${server.httpPort}/#overview`);
+    await ui.page.locator('#findings', { hasText: 'orders may not survive a fault' }).waitFor();
+  });
+
   it.skipIf(ui.isCluster)('shows MISCONF', async () => {
     const { dir, info, run, server } = await opened.start({
       'http-port': 'any',
