@@ -82,7 +82,7 @@ export class GroupDirective {
         const refusal = this.refusal(group);
         if (refusal !== undefined) return refusal;
         if (!awaitsAof() || !appendOnly.isOn) return this.change(group);
-        // A member could acknowledge nothing meanwhile, so the server goes on as it is.
+        // A member could acknowledge nothing meanwhile, so the server continues as it is.
         return appendOnly
           .completion()
           .then((failure) => failure ?? this.refusal(group) ?? this.change(group));

@@ -18,7 +18,7 @@ import { NO_OFFSET, OwnFiles } from './own-files.js';
 import type { MemberParts } from './parts.js';
 import { type JoinRequest, parseFetch, parseJoin } from './state/messages.js';
 import { OwnState } from './state/own-state.js';
-import { areStrangers, type Position } from './state/position.js';
+import { idsDiffer, type Position } from './state/position.js';
 
 const MALFORMED = 'The request is malformed, or from a release that this one cannot work with.';
 const OTHER_DATA = new ReplyError('GROUP This server is not at the position that the fetch names.');
@@ -99,7 +99,7 @@ export class Member {
   }
 
   private isOwnGroup({ id, name }: Pick<GroupRecord, 'id' | 'name'>): boolean {
-    return name === this.group.name && !areStrangers(id, this.own.id);
+    return name === this.group.name && !idsDiffer(id, this.own.id);
   }
 
   /** What the data files record, so that `restore` can find the position. */

@@ -161,8 +161,8 @@ export class Role implements ReplicaGate {
     const { commands, config, gate, keyspace } = this.parts;
     const servesOld = config.values['replica-serve-stale-data'];
     const lacksData = this.isReadonly && !this.hasData;
-    const isDown = this.isReplica && !this.isStandby && !this.isConnected;
-    gate.set(ServerGate.Stale, isDown && (!servesOld || lacksData || this.isDeposed));
+    const lacksLink = this.isReplica && !this.isStandby && !this.isConnected;
+    gate.set(ServerGate.Stale, lacksLink && (!servesOld || lacksData || this.isDeposed));
     commands.guard((command) => this.isReadonly && mayWrite(command));
     const isWritable = this.isReplica && !this.isReadonly;
     this.mayHaveOwnWrites ||= isWritable;

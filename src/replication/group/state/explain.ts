@@ -32,7 +32,7 @@ export function needsAbsent({ group, offer, seats, source, term }: TermRules): b
 function need({ group, offer, offeredIds, own, seats, source, term }: TermRules): string {
   if (offeredIds.length > 1) {
     const ids = seats.map(({ report }) => `seat ${report.seat} has ${report.id}`).join(', and ');
-    return `The members are of two groups with different IDs: ${ids}. Point the stranger at its own master.`;
+    return `The members are of two groups with different IDs: ${ids}. Point the one that does not belong here at its own master.`;
   }
   if (term !== 0) return 'The master needs an acknowledgment from another member.';
   if (offer !== 0) return `The master waits for term ${offer} to be accepted.`;

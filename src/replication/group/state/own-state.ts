@@ -8,7 +8,7 @@
 import type { Mark, Saved } from '../../../formats/group-file.js';
 import type { GroupRecord } from '../../../formats/group-record.js';
 import { invariant } from '../../../platform/invariant.js';
-import { areStrangers, isAhead, type Position, type Report, ZERO } from './position.js';
+import { idsDiffer, isAhead, type Position, type Report, ZERO } from './position.js';
 
 /** Where the data comes from. */
 export type Lineage =
@@ -73,7 +73,7 @@ export class OwnState implements Report, Saved {
 
   /** Its data has been loaded, or has come from before a CONFIG SET. @param position undefined if it has diverged */
   place(position: Position | undefined, id: string | undefined): void {
-    invariant(!areStrangers(this.id, id), "a position is taken only from this group's records");
+    invariant(!idsDiffer(this.id, id), "a position is taken only from this group's records");
     this.id ??= id;
     this.lineage = position ? { kind: 'term', term: position.term } : { kind: 'unknown' };
   }
@@ -117,7 +117,7 @@ export class OwnState implements Report, Saved {
 
   /** Rules 6, 8 and 9: a master at `position` admits this member. @returns undefined if it must refuse */
   admit(position: Position, id: string | undefined): Goal | undefined {
-    if (areStrangers(this.id, id)) return undefined;
+    if (idsDiffer(this.id, id)) return undefined;
     if (position.term < this.promise || isAhead(this.position, position)) return undefined;
     return this.save(position.term, id ?? this.id) ? { position, isIntact: true } : undefined;
   }

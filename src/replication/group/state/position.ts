@@ -24,7 +24,7 @@ export function isAhead(a: Position = ZERO, b: Position = ZERO): boolean {
 }
 
 /** Rule 9: whether two IDs are known, and differ. */
-export function areStrangers(a: string | undefined, b: string | undefined): boolean {
+export function idsDiffer(a: string | undefined, b: string | undefined): boolean {
   return a !== undefined && b !== undefined && a !== b;
 }
 

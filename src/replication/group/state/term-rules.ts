@@ -10,7 +10,7 @@ import type { GroupSeat } from '../../../formats/group-seat.js';
 import { invariant } from '../../../platform/invariant.js';
 import type { Answer, JoinRequest } from './messages.js';
 import type { OwnState } from './own-state.js';
-import { areStrangers, isAhead, latestTerm } from './position.js';
+import { idsDiffer, isAhead, latestTerm } from './position.js';
 import { hasOutsideKeys, isQuorum, mayCompare } from './quorum.js';
 
 /** The connection of another member. */
@@ -78,7 +78,7 @@ export class TermRules<L extends Link = Link> {
     const { name, seat, size } = this.group;
     if (report.name !== name || report.size !== size)
       return `The master is in group ${name} of size ${size}, not ${report.name} of size ${report.size}.`;
-    if (areStrangers(this.own.id, report.id)) return strangerText(name, this.own.id!, report.id!);
+    if (idsDiffer(this.own.id, report.id)) return otherGroupText(name, this.own.id!, report.id!);
     if (report.seat < 1 || report.seat > size) return `The group has no seat ${report.seat}.`;
     if (report.seat === seat) return `Seat ${seat} is the master's own. ${OWN_SEAT}`;
     const holder = this.seats.find((each) => each.report.seat === report.seat);
@@ -121,7 +121,7 @@ export class TermRules<L extends Link = Link> {
 
   /** Call it only while the data is whole, and no input of an earlier link is left to apply. */
   step(): void {
-    if (!this.settleId()) {
+    if (!this.adoptId()) {
       this.offer = 0;
       this.fetchFrom(undefined);
       return;
@@ -149,10 +149,10 @@ export class TermRules<L extends Link = Link> {
 
   /**
    * Rule 9: a master without an ID adopts that of its members. One that needs all of them for a term waits until
-   * they have joined, so that it fetches nothing from a stranger.
+   * they have joined, so that it fetches nothing from another group.
    * @returns whether it may compare their positions with its own
    */
-  private settleId(): boolean {
+  private adoptId(): boolean {
     if (this.own.id !== undefined) return true;
     const [id, other] = this.offeredIds;
     if (id === undefined) return true;
@@ -275,7 +275,7 @@ export class TermRules<L extends Link = Link> {
     const position = own.position!;
     invariant(position.term === this.term, "a master's data is in its term");
     invariant(latestTerm(report) <= this.term, 'an admitted member knows of no later term');
-    invariant(!areStrangers(own.id, report.id), 'an admitted member is of the same group');
+    invariant(!idsDiffer(own.id, report.id), 'an admitted member is of the same group');
     seat.admittedAt = position.offset;
     seat.link.answer({ kind: 'admit', position, id: report.knowsIds ? own.id : undefined });
   }
@@ -296,6 +296,6 @@ export class TermRules<L extends Link = Link> {
   }
 }
 
-function strangerText(name: string, own: string, other: string): string {
+function otherGroupText(name: string, own: string, other: string): string {
   return `The master is in another group of the name ${name}: its ID is ${own}, not ${other}.`;
 }
