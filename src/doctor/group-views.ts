@@ -1,5 +1,5 @@
 /** What the readings show of a synchronous group, for its own checks and for those that must allow for it. */
-import { areStrangers } from '../replication/group/state/position.js';
+import { idsDiffer } from '../replication/group/state/position.js';
 import { infoParts } from '../text/info-text.js';
 import { masterOf } from './check.js';
 import type { Reading } from './reading.js';
@@ -34,7 +34,7 @@ export function inOneGroup(a: Reading, b: Reading): boolean {
   return (
     isMember(a) &&
     a.text('group_name') === b.text('group_name') &&
-    !areStrangers(a.text('group_id'), b.text('group_id'))
+    !idsDiffer(a.text('group_id'), b.text('group_id'))
   );
 }
 
