@@ -6,7 +6,7 @@ import type { Reading } from './reading.js';
 
 /** The master's refusals of a join, as `master_sync_error` quotes them. */
 const WRONG_SEAT = /GROUP (Seat \d is |The master is in group )/;
-const IS_STRANGER = /GROUP The master is in another group /;
+const IS_OTHER_GROUP = /GROUP The master is in another group /;
 const IS_REPLICA = /GROUP It is a replica of /;
 const IS_OUTSIDE = /^The master is in no synchronous group/;
 
@@ -59,7 +59,7 @@ export function takeSeat(name: string | undefined, size: string | undefined): st
 export function mistakeOf(
   replica: Reading,
   all: readonly Reading[],
-): 'wrong-seat' | 'stranger' | 'follows-replica' | 'follows-outsider' | undefined {
+): 'wrong-seat' | 'other-group' | 'follows-replica' | 'follows-outsider' | undefined {
   if (!isMember(replica)) return undefined;
   const error = replica.text('master_sync_error') ?? '';
   const master = masterOf(replica, all).reading;
@@ -68,6 +68,6 @@ export function mistakeOf(
     replica.text('master_link_status') === 'up' && replica.text('group_promise') === '0';
   if (master ? !isMember(master) : isUnadmitted || IS_OUTSIDE.test(error))
     return 'follows-outsider';
-  if (IS_STRANGER.test(error)) return 'stranger';
+  if (IS_OTHER_GROUP.test(error)) return 'other-group';
   return WRONG_SEAT.test(error) ? 'wrong-seat' : undefined;
 }

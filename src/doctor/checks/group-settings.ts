@@ -7,7 +7,7 @@ import type { Reading } from '../reading.js';
 
 /** `maxmemory auto` gives slightly different limits on machines of one type. */
 const SAME_MEMORY_SHARE = 0.95;
-const FSYNC_ALWAYS = '`CONFIG SET appendfsync always no-appendfsync-on-rewrite no`';
+const BE_DURABLE = '`CONFIG SET appendonly yes appendfsync always no-appendfsync-on-rewrite no`';
 
 export const GROUP_SETTINGS: readonly Check[] = [
   {
@@ -24,15 +24,11 @@ export const GROUP_SETTINGS: readonly Check[] = [
           appendonly && node.config('no-appendfsync-on-rewrite') === 'yes',
       });
       if (setting === undefined) return;
-      // With `always`, it would acknowledge nothing until its first AOF is complete.
-      const send = appendonly
-        ? 'Send'
-        : 'Send `CONFIG SET appendonly yes appendfsync everysec`. When INFO shows aof_rewrite_in_progress:0 and aof_rewrite_scheduled:0, send';
       yield found(
         'warning',
         [
           `This member has '${setting}', so it acknowledges writes that are not on its disk. They can be lost if it crashes and another member fails too.`,
-          `${send} ${FSYNC_ALWAYS}. ${KEEP_SETTING}`,
+          `Send ${BE_DURABLE}. ${KEEP_SETTING}`,
         ],
         { setting },
       );

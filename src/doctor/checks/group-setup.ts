@@ -12,7 +12,7 @@ export const GROUP_SETUP: readonly Check[] = [
     on: 'replica',
     *find(node, all) {
       if (mistakeOf(node, all) !== 'wrong-seat') return;
-      // The stranger may hold this member's rightful seat. The master's finding has the cure.
+      // The other group's member may hold this member's rightful seat. The master's finding has the cure.
       if (isOfferedTwoIds(masterOf(node, all).reading)) return;
       const error = node.text('master_sync_error')!;
       const [ownName, ownSize] = [node.text('group_name'), node.text('group_size')];
@@ -29,10 +29,10 @@ export const GROUP_SETUP: readonly Check[] = [
     },
   },
   {
-    id: 'group-stranger',
+    id: 'group-other-id',
     on: 'replica',
     *find(node, all) {
-      if (mistakeOf(node, all) !== 'stranger') return;
+      if (mistakeOf(node, all) !== 'other-group') return;
       yield found('warning', [
         `This member has the data of another group than its master ${masterOf(node, all).address}, and keeps it. ${node.text('master_sync_error')}`,
         `Send it ${REPOINT}, whose INFO has group_id:${node.text('group_id')}, and \`CONFIG REWRITE\`. If it is meant to change groups instead, wait until its present master shows group_serving:1. Then stop this server, move its files to a safe place, and start it with an empty data directory.`,

@@ -59,7 +59,7 @@ function downCure(master: Reading, name: string | undefined): string {
   const seats = weakSeats(master);
   const lost = seats.filter(isLost).length;
   if (isOfferedTwoIds(master))
-    return `Do not empty either member. The stranger is the one that has the same group_id in INFO as another group's master. Send it ${REPOINT}, and \`CONFIG REWRITE\`. Then start the member whose seat it had taken, unless that one runs.`;
+    return `Do not empty either member. The one that does not belong here has the same group_id in INFO as another group's master. Send it ${REPOINT}, and \`CONFIG REWRITE\`. Then start the member whose seat it had taken, unless that one runs.`;
   if (master.text('group_waiting')?.startsWith(OWN_DISK)) {
     const repair =
       "Check this master's disk, and cure its other findings. It then serves again by itself.";

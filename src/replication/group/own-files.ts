@@ -22,6 +22,8 @@ export class OwnFiles {
   /** What the files must reach before they get a mark: all that was acknowledged, or that made the member intact. */
   private owed: Position | undefined = undefined;
   private cronUs: number;
+  /** Whether `appendonly` has been off, and the AOF has not been complete since. */
+  private hadNoAof = false;
 
   constructor(
     private readonly parts: Pick<MemberParts, 'clock' | 'config' | 'persistence'>,
@@ -30,10 +32,11 @@ export class OwnFiles {
     this.cronUs = parts.clock.micros();
   }
 
-  /** Whether it acknowledges only what it has fsynced. */
+  /** Whether it acknowledges only what it has fsynced. One that turns its AOF on serves as before until that is complete. */
   get isDurable(): boolean {
     const { config, persistence } = this.parts;
-    return config.values.appendonly && persistence.appendOnly.file.writer.overlapsFsync;
+    const { state, writer } = persistence.appendOnly.file;
+    return config.values.appendonly && writer.overlapsFsync && (state === 'on' || !this.hadNoAof);
   }
 
   /** The greatest offset that it may acknowledge in its term. All changes so far must have been propagated. */
@@ -77,6 +80,7 @@ export class OwnFiles {
     const isHung =
       file.writer.syncBeganUs < this.cronUs - config.values['synchronous-timeout'] * 1000;
     this.cronUs = clock.micros();
+    this.hadNoAof = !config.values.appendonly || (this.hadNoAof && file.state !== 'on');
     const fault = isHung ? HUNG : supervisor.state === 'replaced' ? REPLACED : undefined;
     persistence.diskErrors.setMemberFault(this.isDurable ? fault : undefined);
   }

@@ -377,10 +377,8 @@ const SETTINGS: Case[] = [
       lines: [line],
       async follow(cure, { nodes }) {
         expect([cure.findings.length, cure.others]).toEqual([3, []]);
-        if (line === 'appendonly no') await cure.send('CONFIG SET appendonly');
-        for (const node of nodes)
-          await node.until('INFO', /aof_rewrite_in_progress:0\s+aof_rewrite_scheduled:0/);
-        await cure.send('CONFIG SET appendfsync');
+        await cure.send('CONFIG SET appendonly');
+        for (const node of nodes) await node.until('INFO', 'group_durable:1');
       },
     }),
   ),
@@ -408,7 +406,7 @@ const SETTINGS: Case[] = [
 const SETUP: Case[] = [
   ...['returns to its group', 'changes groups'].map(
     (outcome): Case => ({
-      finding: 'warning group-stranger',
+      finding: 'warning group-other-id',
       about: `a member of another group of the same name ${outcome}`,
       async cause(scene) {
         const caused = await startStranger(scene);

@@ -47,6 +47,19 @@ describe('defaults', () => {
     expect(master.server.config.rewriteLines('aof-timestamp-enabled')[0].isNeeded).toBe(true);
   });
 
+  test('a member that turns its AOF on serves meanwhile, and is durable afterwards', async () => {
+    const { master, pass } = await group(2, { ...NO_AOF, 'rdb-key-save-delay': 500_000 });
+    await pass(0.2);
+    expect(await master.ask('CONFIG SET appendonly yes', 'INCR n')).toBe(':1');
+    expect([master.field('aof_rewrite_in_progress'), master.field('group_durable')]).toEqual([
+      '1',
+      '0',
+    ]);
+    await master.shows('group_durable', '1');
+    await master.ask('INCR n');
+    expect(markOf(master)).toBe('aof');
+  });
+
   test('CONFIG SET changes nothing if the AOF cannot be written', async () => {
     const { master } = await servers(['']);
     master.disk.freeBytes = 0;
