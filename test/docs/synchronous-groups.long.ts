@@ -297,6 +297,7 @@ describe.skipIf(lacks(LOOPBACK))('the guide to synchronous groups', () => {
     await acquainted([survivor, ...fresh]);
     await switchOn([survivor, ...fresh], 'orders-2');
     await survivor.follow('hand over');
+    await expect.poll(() => survivor.field('master_link_status'), POLL).toBe('up');
     expect(await survivor.send('--csv MGET a')).toBe('"alone"');
   });
 
