@@ -159,6 +159,8 @@ function powerCut(masterReturns: 'with the others' | 'last'): Fault['run'] {
       const hasTried = ({ sentinel }: Machine) =>
         /\+promoted-slave|-failover-abort/.test(sentinel.process.output);
       await until(() => [replica, other].some(hasTried), { intervalMs: 100 });
+      // Two members need no third.
+      if (deployment.isGroupAware) await deployment.applications.servedDuringFault();
       await start(master);
     } else await start(master, replica, other);
     await deployment.applications.served();
