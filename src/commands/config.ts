@@ -149,6 +149,7 @@ const rewrite: CommandSpec = {
       throw new ReplyError(`ERR Rewriting config file: ${failure.reason}`);
     }
     server.persistence.configRewritten();
+    server.replication.configRewritten();
     log.notice('CONFIG REWRITE executed with success.');
     reply.ok();
   },

@@ -106,6 +106,7 @@ function diskDoubt(seat: number, member: Reading | undefined): string | undefine
   if (member === undefined) return `seat ${seat} ${UNREAD}`;
   const durable = member.text('group_durable');
   if (durable === undefined) return `seat ${seat} runs respd 0.10`;
+  if (member.text('group_in_config_file') === '0') return `seat ${seat} would not start again`;
   if (durable !== '1') return `seat ${seat} is not durable`;
   const isSound =
     member.text('aof_health') === 'ok' && !String(member.replies.get('PING')).includes('MISCONF');

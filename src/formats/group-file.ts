@@ -58,7 +58,7 @@ export class GroupFile {
    * What has been saved in this group: nothing if there is no file, or if it is from a group of another name.
    * @throws GroupFileError
    */
-  savedIn(group: GroupSeat): Content | undefined {
+  savedIn(group: GroupSeat): Saved | undefined {
     const text = this.read();
     if (text === undefined) return undefined;
     const saved = parse(text);

@@ -373,6 +373,10 @@ export class Replication implements ReplicationApi, ServerPart {
     this.member.allowFetch(client as Client, text);
   }
 
+  configRewritten(): void {
+    this.groupDirective.isInConfigFile = true;
+  }
+
   changeId(): void {
     this.history.renew();
   }

@@ -32,6 +32,8 @@ export const replicationSection: InfoSection = {
     }
     if (replication.lostData.isYielding) out.add('master_yielding', 1);
     if (replication.member !== undefined) groupLines(out, replication.member, replication.counters);
+    if (replication.member && !replication.groupDirective.isInConfigFile)
+      out.add('group_in_config_file', 0);
     out.add('master_failover_state', replication.failover.state);
     out.add('master_replid', history.id);
     out.add('master_replid2', history.id2);

@@ -35,6 +35,18 @@ export const GROUP_SETTINGS: readonly Check[] = [
     },
   },
   {
+    id: 'group-not-configured',
+    on: 'server',
+    *find(node) {
+      if (node.text('group_in_config_file') !== '0') return;
+      const seat = ['group_name', 'group_seat', 'group_size'].map((field) => node.text(field));
+      yield found('warning', [
+        'This server has got its seat by CONFIG SET, and would not start again as this member.',
+        `Send \`CONFIG REWRITE\`. If its configuration is managed otherwise, add 'synchronous-group ${seat.join(' ')}' there, and restart it.`,
+      ]);
+    },
+  },
+  {
     id: 'group-evicts',
     on: 'server',
     *find(node) {

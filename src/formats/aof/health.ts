@@ -7,6 +7,8 @@
  *     distrusted   an fsync has failed, or a file is deleted    are dropped      a rebuild
  *     rebuilding   new files are being written from memory      are buffered     their manifest is stored
  *
+ * An unwritable AOF of a replica becomes distrusted when its buffer has grown large.
+ *
  * Linux marks the pages of a failed fsync as clean, so a second fsync succeeds without writing them.
  * That is why only a rebuild ends `distrusted`. A failed rebuild returns to the state before it.
  *

@@ -261,6 +261,11 @@ export class AppendOnlyFile implements PropagationSink {
     if (this.needsResume && !config.isLoading() && clock.monotonicNow() - this.triedMs > RETRY_MS)
       this.resume();
     if (this.state === 'off' || this.isDoomed) return;
+    // A replica cannot refuse writes. A rebuild needs none of those that wait in the buffer.
+    const isOverfull =
+      writer.health.state === 'unwritable' && writer.pendingBytes > UNWRITTEN_MAX_BYTES;
+    if (isOverfull && config.values.replicaof !== null)
+      writer.fail('distrusted', writer.health.reason);
     if (writer.isPostponed || isSecond) {
       this.flush(isSecond);
       this.parts.onProgress();
@@ -675,6 +680,7 @@ export function writerClock(clock: Clock): AofWriterParts['clock'] {
 
 /** The retry interval after `resume` has failed. */
 const RETRY_MS = 3000;
+const UNWRITTEN_MAX_BYTES = 32 * 1024 * 1024;
 const CANT_SWITCH_ON = 'Unable to turn on AOF. Check server logs.';
 const BASE_FAILED = 'The AOF base file could not be written.';
 const MARKED = 'An fsync failed before the last exit';

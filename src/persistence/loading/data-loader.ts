@@ -75,7 +75,7 @@ const NAME_TAKEN: ReadonlySet<string> = new Set(['ENOTDIR', 'EISDIR']);
 export class DataLoader implements LoadingApi {
   jsonWriters: JsonWritersApi | undefined = undefined;
   warning: string | undefined = undefined;
-  /** Set if only a new default has turned the AOF on. An RDB file that is later than the AOF then replaces it. */
+  /** Set if only a default has turned the AOF on. An RDB file that is later than the AOF then replaces it. */
   loadsLaterRdb = false;
   /** The first file of the AOF that `warning` is about. */
   private doubted: string | undefined = undefined;
@@ -119,7 +119,7 @@ export class DataLoader implements LoadingApi {
       const leftOut = this.leftOut(onDisk, appendonly, isAbandoned);
       outcome =
         this.loadsLaterRdb && leftOut !== undefined
-          ? await this.replaceAof(onDisk)
+          ? await this.loadLaterRdb(onDisk)
           : await this.loadConfigured(onDisk, appendonly, leftOut);
     }
     if (outcome?.kind === 'failed') throw new LoadError(outcome.reason, outcome.lastWords);
@@ -168,6 +168,16 @@ export class DataLoader implements LoadingApi {
     this.parts.discardData();
     this.parts.history().source = undefined;
     return outcome;
+  }
+
+  private loadLaterRdb(onDisk: AofOnDisk): Promise<Outcome> {
+    const { config, log } = this.parts.rdb;
+    const { appenddirname, dbfilename } = config.values;
+    log.warning(
+      `Loading ${dbfilename} instead of ${appenddirname}, which is older. To load that instead, ` +
+        "restore it from its side copy, and set 'appendonly yes'.",
+    );
+    return this.replaceAof(onDisk);
   }
 
   private replaceAof(onDisk: AofOnDisk): Promise<Outcome> {

@@ -16,6 +16,8 @@ const NOT_DURABLE =
 export class GroupDirective {
   /** Undefined without the directive. */
   member: Member | undefined = undefined;
+  /** False from a CONFIG SET of the directive to the next CONFIG REWRITE. A restart would not have its value. */
+  isInConfigFile = true;
   private readonly file: GroupFile | undefined;
   /** From `open` to `begin`. */
   private isStarting = false;
@@ -117,6 +119,7 @@ export class GroupDirective {
     if (next === undefined) this.file?.remove();
     const isMaster = config.values.replicaof === null;
     const last = this.member;
+    this.isInConfigFile = false;
     // This comes first, because it fsyncs what the held output shows.
     this.install(next);
     last?.resign(next === undefined);
@@ -148,8 +151,9 @@ export class GroupDirective {
   private makeMember(group: GroupSeat): Member {
     const { config, persistence } = this.parts;
     const saved = this.file?.savedIn(group);
-    // In 0.10.0 a member had no AOF by default, so any that it has may be from long ago.
-    persistence.loading.loadsLaterRdb = saved?.version === 1 && config.isImplied('appendonly');
+    // If nobody has turned the AOF on, and no mark vouches for it, it may be from long ago.
+    persistence.loading.loadsLaterRdb =
+      config.isImplied('appendonly') && saved?.mark?.file !== 'aof';
     return new (onDemand(Member))(this.parts, group, this.file, saved);
   }
 }

@@ -28,6 +28,7 @@ import {
 } from './directives/index.js';
 import { emulatedDefaults } from './emulated-defaults.js';
 import type { ConfigHost, ConfigRewriter, FileGuard } from './host.js';
+import { MEMBER_DEFAULTS } from './types/group.js';
 
 /** The properties of the client that affect a CONFIG SET. */
 export interface SetOrigin {
@@ -104,9 +105,8 @@ export class Config {
   private readonly mentioned = new Set<DirectiveName>();
   /** The directives whose default `loadDefault` has replaced. */
   private readonly otherDefaults = new Set<DirectiveName>();
-  /** The directives that CONFIG SET has set, and those for which another one `implies` a default. */
+  /** The directives that CONFIG SET has set. */
   private readonly chosen = new Set<DirectiveName>();
-  private readonly implied = new Set<DirectiveName>();
   /** The defaults of the server that `emulate` names. */
   private readonly emulated = new Map<DirectiveName, unknown>();
   /** The asynchronous CONFIG SET in progress, if any. */
@@ -171,24 +171,24 @@ export class Config {
 
   /** After the last line: applies the defaults that the directives imply. */
   loadImplied(): void {
-    this.storeAll(this.impliedBy([...this.mentioned]));
+    this.storeAll(this.impliedSettings());
   }
 
-  /** The settings that these directives imply, for the directives that nobody has set. */
-  private impliedBy(names: readonly DirectiveName[]): Setting[] {
-    const pairs = names.flatMap((name) => {
-      const { implies } = directiveOf(name);
-      return implies === undefined || this.isDefault(name) ? [] : Object.entries(implies);
-    }) as [DirectiveName, string][];
-    for (const [name] of pairs) this.implied.add(name);
-    return pairs
-      .filter(([name]) => this.isImplied(name) && !names.includes(name))
+  /** The defaults that `synchronous-group` replaces while it is set. */
+  private get implied(): Readonly<Record<string, string>> {
+    return this.values['synchronous-group'] === null ? {} : MEMBER_DEFAULTS;
+  }
+
+  /** The implied settings, for the directives that nobody has set. @param given those that are being set */
+  private impliedSettings(given: readonly DirectiveName[] = []): Setting[] {
+    return (Object.entries(this.implied) as [DirectiveName, string][])
+      .filter(([name]) => this.isImplied(name) && !given.includes(name))
       .map(([name, text]) => ({ registered: findDirective(name)!, text }));
   }
 
   /** Whether a directive has its value only because another one implies that. */
   isImplied(name: DirectiveName): boolean {
-    return this.implied.has(name) && !this.mentioned.has(name) && !this.chosen.has(name);
+    return name in this.implied && !this.mentioned.has(name) && !this.chosen.has(name);
   }
 
   /** Whether `load` would accept these arguments. */
@@ -268,7 +268,7 @@ export class Config {
     const directive = directiveOf(name);
     const lines = directive.kind.rewrite(this.stored[name], this.defaultOf(name));
     // Without a line, the replaced default would apply again after a restart.
-    return this.otherDefaults.has(name) || this.implied.has(name)
+    return this.otherDefaults.has(name) || name in this.implied
       ? lines.map(({ text }) => ({ text, isNeeded: true }))
       : lines;
   }
@@ -349,7 +349,7 @@ export class Config {
       return { error: refused, changed: [] };
     }
     const names = settings.map(({ registered }) => registered.primary);
-    const implied = this.impliedBy(names);
+    const implied = this.impliedSettings(names);
     this.storeAll(implied);
     settings.push(...implied);
     const due = this.dueHooks(settings, oldStored);

@@ -121,8 +121,6 @@ export interface DirectiveFacts {
   readonly denyWhileLoading?: true | { readonly unless: Behavior };
   /** Its hooks run after those of the other directives in a CONFIG SET, because they cannot be undone. */
   readonly appliesLast?: true;
-  /** The defaults of other directives while this one does not have its own. A value that is given wins. */
-  readonly implies?: Readonly<Record<string, string>>;
   /** Hooks run even if the value is unchanged, because the file that it names may have changed. */
   readonly alwaysApplies?: true;
 }

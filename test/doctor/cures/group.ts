@@ -383,6 +383,16 @@ const SETTINGS: Case[] = [
     }),
   ),
   {
+    finding: 'warning group-not-configured',
+    about: 'a new name without CONFIG REWRITE',
+    async cause({ nodes }) {
+      for (const [i, node] of nodes.entries())
+        await node.client.send('CONFIG', 'SET', 'synchronous-group', `h ${i + 1} 3`);
+      await nodes[0].until('INFO', 'group_acknowledging_members:2');
+    },
+    follow: (cure) => cure.send('CONFIG REWRITE'),
+  },
+  {
     finding: 'warning group-evicts',
     about: 'the settings of a cache',
     lines: ['maxmemory 100mb', 'maxmemory-policy allkeys-lru'],

@@ -65,6 +65,7 @@ describe('defaults', () => {
     master.disk.freeBytes = 0;
     expect(await master.ask('CONFIG SET synchronous-group "orders 1 2"')).toMatch(/^-ERR .*AOF/);
     expect(settingsOf(master)).toEqual(['no', 'everysec', 'no']);
+    expect(master.server.config.rewriteLines('appendonly')[0].isNeeded).toBe(false);
     expect(await master.ask('INCR n')).toBe(':1');
   });
 });
@@ -102,6 +103,19 @@ describe('acknowledgments', () => {
     master.disk.heal();
     expect(await master.ask('GET n')).toBe('"10"');
     expect(records() - before).toBe(2);
+  });
+
+  test('a replica with a full disk does not keep all that it cannot write', async () => {
+    const { master, pass, second } = await group(3);
+    second.disk.freeBytes = 0;
+    for (let i = 0; i < 40; i++) await master.ask(`SET big ${'x'.repeat(2 ** 20)}`);
+    await pass(0.3);
+    expect(Number(second.field('aof_buffer_length'))).toBeLessThan(2 ** 24);
+    second.disk.heal();
+    await second.shows('aof_health', 'ok');
+    await master.shows('group_acknowledging_members', '2');
+    await cutPower(second);
+    expect([second.field('group_intact'), second.digest]).toEqual(['1', master.digest]);
   });
 
   test('a hung fsync fails PING after synchronous-timeout, until it ends', async () => {

@@ -1,5 +1,5 @@
 /** Mistakes in the configuration of a synchronous group: each has a clear error, and loses nothing. */
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { Opened } from '../../support/opened.js';
@@ -221,6 +221,23 @@ describe('group.conf at startup', () => {
     expect(await (await start('')).ask('APPEND k w')).toBe(':2');
     expect(existsSync(path)).toBe(false);
   });
+});
+
+test('a server that becomes a member loads its RDB file, and not an older AOF', async () => {
+  const dir = opened.folder();
+  for (const [value, options] of [
+    ['old', { appendonly: true }],
+    ['later', { appendonly: false, save: '60 1' }],
+  ]) {
+    const { run, server } = await opened.start({ dir, ...options });
+    await run(`SET k ${value}`);
+    await server.close();
+    for (const name of readdirSync(join(dir, 'appendonlydir')))
+      utimesSync(join(dir, 'appendonlydir', name), 1e9, 1e9);
+  }
+  const member = await opened.server({ dir, 'synchronous-group': 'orders 1 2' });
+  expect(member.call('GET', 'k')).toBe('later');
+  expect(existsSync(join(dir, 'appendonlydir.unloaded'))).toBe(true);
 });
 
 test('two members in one dir do not form a group', async () => {

@@ -62,6 +62,8 @@ export interface ReplicationApi {
   /** REPLCONF group-join, which replies later, and REPLCONF group-fetch. @throws ReplyError */
   joinGroup(client: ClientApi, text: string): void;
   allowFetch(client: ClientApi, text: string): void;
+  /** Called after a CONFIG REWRITE. */
+  configRewritten(): void;
   /** DEBUG CHANGE-REPL-ID: generates a new replication ID. */
   changeId(): void;
   /** This server's master; undefined if it is not a replica. */

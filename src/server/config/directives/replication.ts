@@ -151,7 +151,6 @@ export const replicationDirectives = {
       "data. The arguments are the group's name, this member's seat, and the number of members, " +
       "which is 3 or 2. A member's defaults are appendonly yes, appendfsync always and " +
       'aof-timestamp-enabled yes.',
-    implies: { appendonly: 'yes', appendfsync: 'always', 'aof-timestamp-enabled': 'yes' },
     denyWhileLoading: true,
     appliesLast: true,
   }),

@@ -54,6 +54,13 @@ export function groupConflict(
   return name && `synchronous-group cannot be used with ${name} ${valueText(values[name])}`;
 }
 
+/** A member's defaults. A value that is given wins. */
+export const MEMBER_DEFAULTS = {
+  appendonly: 'yes',
+  appendfsync: 'always',
+  'aof-timestamp-enabled': 'yes',
+};
+
 /** The values with which a member acknowledges only what it has fsynced. */
 const DURABLE = {
   appendonly: true,
