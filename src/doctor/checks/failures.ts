@@ -45,7 +45,7 @@ export const FAILURES: readonly KnownFailure[] = [
       if (state === 'frozen')
         return found(role === 'other' ? 'warning' : 'critical', [
           `This ${role === 'master' ? 'master' : 'node'} accepts connections, but is frozen. ${reason}.`,
-          'Look at its process, which may be stopped, swapping, or busy with one long command. `kill -CONT PID` continues a stopped process.',
+          'Look at its process, which may be stopped, swapping, waiting for a disk that hangs, or busy with one long command. `kill -CONT PID` continues a stopped process.',
         ]);
       // Other nodes reach a neighbor, so the fault may be in the doctor's own network.
       if (state !== 'absent' || role !== 'named') return undefined;

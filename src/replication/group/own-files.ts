@@ -50,9 +50,11 @@ export class OwnFiles {
     const isMarked = own.mark?.file === 'aof' && own.mark.position.term === position.term;
     if (!isMarked) this.owed ??= position;
     const fsynced = this.fsynced(position);
-    if (fsynced === undefined || isAhead(this.owed, fsynced.reach)) return NO_OFFSET;
-    this.owed = fsynced.reach;
-    return own.setMark(isMarked ? own.mark : fsynced.mark) ? fsynced.reach.offset : NO_OFFSET;
+    if (fsynced === undefined) return NO_OFFSET;
+    // During an fsync, `reach` falls back to the last record. The PINGs that followed it still count.
+    if (!isAhead(this.owed, fsynced.reach)) this.owed = fsynced.reach;
+    else if (!isMarked) return NO_OFFSET;
+    return own.setMark(isMarked ? own.mark : fsynced.mark) ? this.owed!.offset : NO_OFFSET;
   }
 
   /** The member is no longer intact. */

@@ -91,6 +91,17 @@ describe('acknowledgments', () => {
     expect(subscriber.replies).toHaveLength(1);
   });
 
+  test('the group serves during the fsync of a write that follows a read', async () => {
+    const { master, pass } = await group(2);
+    await master.ask('GET k');
+    master.disk.isHung = true;
+    for (const key of ['a', 'b']) {
+      master.connect().send(`INCR ${key}`);
+      await pass(0.01);
+    }
+    expect([master.field('group_serving'), master.text('b')]).toEqual(['1', '1']);
+  });
+
   test('one fsync covers all writes that have waited for the last one', async () => {
     const { master, pass } = await group(2);
     const records = () => master.disk.text(incrOf(master))!.split('#GROUP:').length;
