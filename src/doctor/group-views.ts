@@ -1,5 +1,5 @@
 /** What the readings show of a synchronous group, for its own checks and for those that must allow for it. */
-import { idsDiffer } from '../replication/group/state/position.js';
+import { idsDiffer } from '../formats/group-record.js';
 import { infoParts } from '../text/info-text.js';
 import { masterOf } from './check.js';
 import type { Reading } from './reading.js';

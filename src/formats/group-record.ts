@@ -43,6 +43,11 @@ export function parseGroupRecord(text: string): GroupRecord | undefined {
   return { name, id, position: position.term === 0 ? undefined : position };
 }
 
+/** Whether the IDs of two groups are known, and differ. */
+export function idsDiffer(a: string | undefined, b: string | undefined): boolean {
+  return a !== undefined && b !== undefined && a !== b;
+}
+
 /** The record for data that is not what `record` describes. */
 export function asDiverged(record: GroupRecord | undefined): GroupRecord | undefined {
   return record && { ...record, position: undefined };

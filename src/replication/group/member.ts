@@ -7,7 +7,7 @@
  */
 
 import { type GroupFile, GroupFileError, type Saved } from '../../formats/group-file.js';
-import type { GroupRecord } from '../../formats/group-record.js';
+import { type GroupRecord, idsDiffer } from '../../formats/group-record.js';
 import type { GroupSeat } from '../../formats/group-seat.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Client } from '../../server/clients/client.js';
@@ -18,7 +18,7 @@ import { NO_OFFSET, OwnFiles } from './own-files.js';
 import type { MemberParts } from './parts.js';
 import { type JoinRequest, parseFetch, parseJoin } from './state/messages.js';
 import { OwnState } from './state/own-state.js';
-import { idsDiffer, type Position } from './state/position.js';
+import type { Position } from './state/position.js';
 
 const MALFORMED = 'The request is malformed, or from a release that this one cannot work with.';
 const OTHER_DATA = new ReplyError('GROUP This server is not at the position that the fetch names.');

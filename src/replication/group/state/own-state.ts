@@ -6,9 +6,9 @@
  * named at admission. Until then it acknowledges nothing.
  */
 import type { Mark, Saved } from '../../../formats/group-file.js';
-import type { GroupRecord } from '../../../formats/group-record.js';
+import { type GroupRecord, idsDiffer } from '../../../formats/group-record.js';
 import { invariant } from '../../../platform/invariant.js';
-import { idsDiffer, isAhead, type Position, type Report, ZERO } from './position.js';
+import { isAhead, type Position, type Report, ZERO } from './position.js';
 
 /** Where the data comes from. */
 export type Lineage =

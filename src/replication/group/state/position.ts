@@ -23,11 +23,6 @@ export function isAhead(a: Position = ZERO, b: Position = ZERO): boolean {
   return a.term === b.term ? a.offset > b.offset : a.term > b.term;
 }
 
-/** Rule 9: whether two IDs are known, and differ. */
-export function idsDiffer(a: string | undefined, b: string | undefined): boolean {
-  return a !== undefined && b !== undefined && a !== b;
-}
-
 /** The greatest term of which a member knows. A fetch can take its data beyond its promise. */
 export function latestTerm({ position = ZERO, promise }: Report): number {
   return Math.max(promise, position.term);

@@ -6,11 +6,12 @@
  *        └──a waiting member is ahead──> fetch ──> no term
  */
 
+import { idsDiffer } from '../../../formats/group-record.js';
 import type { GroupSeat } from '../../../formats/group-seat.js';
 import { invariant } from '../../../platform/invariant.js';
 import type { Answer, JoinRequest } from './messages.js';
 import type { OwnState } from './own-state.js';
-import { idsDiffer, isAhead, latestTerm } from './position.js';
+import { isAhead, latestTerm } from './position.js';
 import { hasOutsideKeys, isQuorum, mayCompare } from './quorum.js';
 
 /** The connection of another member. */
