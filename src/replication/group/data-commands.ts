@@ -40,6 +40,8 @@ export class DataCommands implements GroupGate {
   /** Since when each client has waited. The rest of its pipeline does not wait again. */
   private readonly waits = new Map<Client, number>();
   private refused: Client[] = [];
+  /** Only a turn's first data command reads the clock to look for a stall. */
+  private isFirstOfTurn = true;
   private readonly pausedReaders = new Set<Client>();
 
   constructor(private readonly parts: DataCommandsParts) {}
@@ -76,7 +78,10 @@ export class DataCommands implements GroupGate {
     const { pauses } = this.parts;
     // A client that is blocked on keys cannot also be postponed.
     const canWait = client.blockedBy === undefined;
-    if (canWait && this.held?.isStalled) this.suspend();
+    if (canWait && this.isFirstOfTurn) {
+      this.isFirstOfTurn = false;
+      if (this.held?.isStalled) this.suspend();
+    }
     const { held } = this;
     if (held === undefined)
       return canWait && this.mayWait(client) ? 'postponed' : this.refuse(client);
@@ -110,7 +115,8 @@ export class DataCommands implements GroupGate {
   }
 
   /** Called at the end of a turn, when the rest of a pipeline has been refused too. */
-  closeRefused(): void {
+  endTurn(): void {
+    this.isFirstOfTurn = true;
     if (this.refused.length === 0) return;
     for (const client of this.refused) {
       this.waits.delete(client);

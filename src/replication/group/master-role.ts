@@ -160,7 +160,7 @@ export class MasterRole {
   /** Called at the end of a turn, when its changes are in the stream. */
   endTurn(mayStep: boolean): void {
     const { commands, rules } = this;
-    commands.closeRefused();
+    commands.endTurn();
     // A suspended script has changes that are not in the stream yet.
     if (!this.parts.propagation.isInUnit) this.held?.closeBatch();
     if (this.held !== undefined) this.ownLimit = this.files.limit();

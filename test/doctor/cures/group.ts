@@ -312,6 +312,7 @@ const SERVICE: Case[] = [
       await reinstall(replica, 'synchronous-group h 3 3');
       await replica.until('INFO', 'master_sync_error');
       await replica.client.send('CONFIG', 'SET', 'synchronous-group', 'g 3 3');
+      await replica.text('CONFIG REWRITE');
       await replica.until('INFO', 'master_sync_in_progress:1');
     },
     async follow(cure, { master }) {
