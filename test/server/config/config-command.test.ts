@@ -38,6 +38,7 @@ function makeSession(config: Config): Session {
       config,
       log: { notice: note, warning: note },
       persistence: { configRewritten() {} },
+      replication: { configRewritten() {} },
       stats: { reset: () => note('stats reset') },
       commands: { resetStats: () => note('commands reset') },
     },
