@@ -85,7 +85,7 @@ import {
 import { makeDatabasesCron, makeKeyspace, makeMigrations } from './wiring/keyspace.js';
 import { connectParts, makeLifecycle } from './wiring/lifecycle.js';
 import { makeModules } from './wiring/modules.js';
-import { makeAcceptPolicy, makeNetwork } from './wiring/network.js';
+import { accept, makeAcceptPolicy, makeNetwork } from './wiring/network.js';
 import {
   makeConfigAdvice,
   makeDebug,
@@ -308,6 +308,7 @@ export class Server implements ServerApi {
       await network.open();
       await cluster?.listen();
       locks.listening();
+      this.replication.groupDirective.listening();
     } catch (error) {
       cluster?.stop();
       cluster?.lock.release();
@@ -339,7 +340,7 @@ export class Server implements ServerApi {
 
   /** Accepts a connection over any stream: for tests, embedding and the HTTP port. */
   attach(stream: Duplex, peer: Peer = IN_PROCESS): void {
-    this.clients.add(new StreamTransport(stream), peer);
+    accept(this, new StreamTransport(stream), peer);
   }
 
   /** Stops listening, closes all connections and releases all resources. */

@@ -2,7 +2,7 @@
  * group.conf, in which a member keeps its promise, the group's ID and its mark. Each change replaces it atomically.
  *
  *     respd-group 2             the format's version; 1 has neither an ID nor a mark
- *     group orders 2 3          the value of `synchronous-group`
+ *     group orders 2 3          the name, the seat and the size
  *     promise 7
  *     id 8c41d0e2a97b35f6       absent while the group has none
  *     intact aof 7 912          the mark, if there is one: the file, the term and the offset
@@ -73,6 +73,12 @@ export class GroupFile {
     );
   }
 
+  /** The name and the seat that have been saved, if the file is whole. @throws GroupFileError */
+  savedSeat(): GroupSeat | undefined {
+    const saved = parse(this.read() ?? '');
+    return saved && { name: saved.name, seat: saved.seat, size: saved.size };
+  }
+
   /** For a server without the directive. @throws GroupFileError if the file is a member's */
   expectNoMember(): void {
     const text = this.read();
@@ -80,9 +86,9 @@ export class GroupFile {
     if (!text?.startsWith(HEADER)) return;
     const saved = parse(text);
     throw new GroupFileError(
-      `${this.path} shows that this server is a member of a synchronous group, but it has no ` +
-        `synchronous-group. To stay a member, add 'synchronous-group ${saved ? seatText(saved) : 'NAME SEAT SIZE'}' ` +
-        "to its configuration. To leave the group, delete that file, and add 'appendonly yes' if the member had an AOF.",
+      `${this.path} shows that this server is a member of a synchronous group, but its configuration ` +
+        `does not. To stay a member, add synchronous-members as on the others, or under Sentinel 'synchronous-group ${saved ? seatText(saved) : 'NAME SEAT SIZE'}'. ` +
+        "To leave the group, delete that file, and add 'appendonly yes' if the member had an AOF.",
     );
   }
 

@@ -90,9 +90,11 @@ export async function boot(
 }
 
 /** Makes the ports that the system has chosen the configured ones. Port 0 then means "disabled" again. */
-function keepChosenPorts({ cluster, config, port, tlsPort }: Server, freePorts: Set<string>): void {
+function keepChosenPorts(server: Server, freePorts: Set<string>): void {
+  const { cluster, config, network, port, tlsPort } = server;
   if (cluster && freePorts.has(config.values['tls-cluster'] ? 'tls-port' : 'port'))
     config.force('cluster-port', cluster.busPort);
   if (freePorts.delete('port')) config.force('port', port);
   if (freePorts.delete('tls-port')) config.force('tls-port', tlsPort);
+  if (freePorts.delete('synchronous-port')) config.force('synchronous-port', network.groupPort);
 }

@@ -3,9 +3,11 @@
  * permission model forbids fsync. Such a server would take writes, and could neither save them nor
  * obey SIGTERM.
  */
+
 import { forbidsFsync } from '../platform/permissions.js';
 import type { Config } from '../server/config/config.js';
 import { ConfigError } from '../server/config/config-error.js';
+import { isMember } from '../server/config/types/group.js';
 
 /** Also guards later changes by CONFIG SET. @throws ConfigError */
 export function checkFsync(config: Config, isSentinel = false): void {
@@ -17,7 +19,7 @@ export function checkFsync(config: Config, isSentinel = false): void {
 
 function refusal(values: Config['values']): string | undefined {
   if (values['cluster-enabled']) return refusalOf('A cluster node');
-  if (values['synchronous-group']) return refusalOf('A member of a synchronous group');
+  if (isMember(values)) return refusalOf('A member of a synchronous group');
   if (values.appendonly) return refusalOf('The AOF', ", or set 'appendonly no'");
   return values.save.length > 0 ? refusalOf('A save point', `, or set 'save ""'`) : undefined;
 }

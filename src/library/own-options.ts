@@ -123,6 +123,7 @@ export function checkOwnOptions(options: StartOptions): void {
 export function writerOf(options: DirectiveOptions): string | undefined {
   const hasImpliedAof =
     options.appendonly === undefined && FILE_DIRECTIVES.some((name) => options[name] !== undefined);
+  if (hasImpliedAof && options['synchronous-members']?.length) return 'synchronous-members';
   if (hasImpliedAof && options['synchronous-group']) return 'synchronous-group';
   return (['appendonly', 'save'] as const).find((name) => isOn(options[name]));
 }

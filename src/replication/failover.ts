@@ -52,6 +52,8 @@ export interface FailoverParts {
   isReplica(): boolean;
   /** False for a replica outside this master's synchronous group. */
   mayLead(replica: Replica): boolean;
+  /** Whether a group's master has replies that it could no longer send as a replica. */
+  holdsOutput(): boolean;
   /** `follow` makes this server a replica of `master`; `lead` makes it a master again. */
   follow(master: MasterAddress): void;
   lead(): void;
@@ -127,7 +129,7 @@ export class Failover implements FailoverApi {
     if (this.state !== 'waiting-for-sync') return;
     const { clock, log } = this.parts;
     const { target } = this;
-    const ready = this.findReady();
+    const ready = this.parts.holdsOutput() ? undefined : this.findReady();
     if (ready !== undefined) {
       log.notice(`Failover target ${nameOf(ready)} is synced, failing over.`);
       this.handOver(ready);

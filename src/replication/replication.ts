@@ -32,15 +32,19 @@ import type { Cron } from '../server/cron.js';
 import type { Execution } from '../server/execution/execution.js';
 import { type Gate, type MemoryGate, ServerGate } from '../server/execution/gate.js';
 import type { ServerLog } from '../server/log/log.js';
+import type { AcceptPolicy } from '../server/network/accept-policy.js';
 import type { Dial } from '../server/network/dial.js';
+import type { Network } from '../server/network/network.js';
 import type { ServerPart } from '../server/part.js';
 import type { Propagation } from '../server/propagation/propagation.js';
+import type { Pubsub } from '../server/pubsub/pubsub.js';
 import { SAMPLE_PERIOD_MS } from '../server/rate-sampler.js';
 import type { Scripting } from '../server/scripting/scripting.js';
 import type { Stats } from '../server/stats.js';
 import type { Watches } from '../server/transactions/watches.js';
 import { ReplicationCounters } from './counters.js';
 import { Failover } from './failover.js';
+import type { Election } from './group/election/election.js';
 import { GroupDirective } from './group/group-directive.js';
 import type { Member } from './group/member.js';
 import { History } from './history.js';
@@ -75,6 +79,7 @@ export interface ReplicationParts {
   readonly log: ServerLog;
   readonly pauses: Pauses;
   readonly propagation: Propagation;
+  readonly pubsub: Pubsub;
   readonly slices: TimeSlices<Client>;
   readonly stats: Stats;
   readonly persistence: Persistence;
@@ -89,6 +94,10 @@ export interface ReplicationParts {
   random(): number;
   /** The client port to announce. @param isTls prefer the TLS port, if there is one */
   listeningPort(isTls: boolean): number;
+  acceptPolicy(): AcceptPolicy;
+  network(): Network;
+  /** Whether a shutdown is pending. */
+  isStopping(): boolean;
   memory(): MemoryGate;
   scripts(): Scripting;
   /** Aborts the server after a fatal error. */
@@ -177,7 +186,12 @@ export class Replication implements ReplicationApi, ServerPart {
     });
     this.failover = this.makeFailover();
     this.link = makeLink(
-      { ...parts, guard: this.guard, member: () => this.member },
+      {
+        ...parts,
+        guard: this.guard,
+        member: () => this.member,
+        listedAddress: () => this.election?.ownAddress,
+      },
       applier,
       dropReplicas,
       countRead,
@@ -228,7 +242,15 @@ export class Replication implements ReplicationApi, ServerPart {
     applier.onPositionLost = (isReplaced) => this.member?.lostPosition(isReplaced);
     const { counters } = this;
     const own = { applier, counters, failover, history, link, replicas, restart, role, stream };
-    const roles = { lead: () => this.lead(), promote: () => this.promote() };
+    const roles = {
+      lead: () => this.lead(),
+      promote: () => this.promote(),
+      follow: (master: MasterAddress) => this.follow(master, 'successor'),
+      startAsReplica: (master: MasterAddress) => this.startAsReplica(master),
+      exactPosition: () => this.exactPosition,
+      onRole: () => this.roleChanged(),
+      onDeposed: () => this.election?.dismissClients(),
+    };
     return new GroupDirective({ ...parts, ...own, ...roles }, parts.disk);
   }
 
@@ -256,8 +278,14 @@ export class Replication implements ReplicationApi, ServerPart {
       pauses,
       replicas: this.replicas,
       isReplica: () => this.isReplica,
-      mayLead: ({ client }) => this.member?.asMaster?.isMember(client) ?? true,
-      follow: (master) => this.follow(master, 'other'),
+      mayLead: ({ client }) =>
+        this.member?.asMaster?.isMember(client) !== false &&
+        this.election?.mayLead(client) !== false,
+      holdsOutput: () => this.member?.asMaster?.held?.isEmpty === false,
+      follow: (master) => {
+        this.election?.handOver(master);
+        this.follow(master, 'other');
+      },
       lead: () => this.lead(),
     });
   }
@@ -363,6 +391,28 @@ export class Replication implements ReplicationApi, ServerPart {
     return this.groupDirective.member;
   }
 
+  get isMember(): boolean {
+    return this.member !== undefined;
+  }
+
+  /** Defined for a member of a group that elects its master. */
+  get election(): Election | undefined {
+    return this.groupDirective.election;
+  }
+
+  get elects(): boolean {
+    return this.election !== undefined;
+  }
+
+  addWatcher(client: ClientApi, text: string): void {
+    this.groupDirective.reporter.add(client as Client, text);
+  }
+
+  addForwarded(client: ClientApi, text: string): void {
+    if (this.member === undefined) throw NO_GROUP;
+    this.member.addForwarded(client as Client, text);
+  }
+
   joinGroup(client: ClientApi, text: string): void {
     if (this.member === undefined) throw NO_GROUP;
     this.member.join(client as Client, text);
@@ -398,6 +448,7 @@ export class Replication implements ReplicationApi, ServerPart {
     cron.every(0, () => this.guard.sample());
     cron.every(0, () => this.link.cron());
     cron.every(0, () => this.failover.check());
+    cron.every(1000, () => this.groupDirective.cron());
     cron.every(0, () => this.member?.files.cron());
     cron.every(0, () => this.member?.asMaster?.cron());
     cron.every(1000, () => this.member?.asMaster?.keepAlive());
@@ -448,7 +499,7 @@ export class Replication implements ReplicationApi, ServerPart {
     this.stream.countUnseen();
     this.role.follow();
     this.replicationCron.checkEnough();
-    this.parts.onRole();
+    this.roleChanged();
     // A new master, like a promotion, does not wait for the end of a pause.
     this.applyHeldInput();
     this.link.follow(master);
@@ -473,7 +524,7 @@ export class Replication implements ReplicationApi, ServerPart {
     else {
       this.applier.applyLeftover();
       this.member.lead();
-      this.parts.onRole();
+      this.roleChanged();
     }
   }
 
@@ -482,9 +533,14 @@ export class Replication implements ReplicationApi, ServerPart {
     if (this.isPassive && this.applier.position === undefined && !this.hasKeys)
       this.lostData.promotedEmpty();
     this.role.lead();
-    this.parts.onRole();
+    this.roleChanged();
     // Resume the AOF in case a failed full sync has left it suspended.
     this.parts.persistence.appendOnly.file.resume();
+  }
+
+  private roleChanged(): void {
+    this.parts.onRole();
+    this.election?.checkSoon();
   }
 
   takeOver(id: string): void {

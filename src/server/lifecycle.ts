@@ -7,7 +7,8 @@
  *
  * The server first runs the requests that it has only put off for its own work, since Redis would have
  * run them already. It then pauses writes and waits up to `shutdown-timeout` for lagging replicas. Otherwise
- * the last acknowledged writes would be lost with the server.
+ * the last acknowledged writes would be lost with the server. A member of a group that elects waits instead
+ * until it has passed on its role and its clients.
  *
  * The DataKeeper then stops background saves and rewrites, and saves a final snapshot if save
  * points are configured. That save runs in slices, so that signals are still handled, but all
@@ -67,12 +68,20 @@ export interface ShutdownReplicas {
   handOver(): void;
 }
 
+/** A group that elects its master. Its member begins to leave when it sees that a shutdown is pending. */
+export interface ShutdownGroup {
+  readonly timeoutMs: number;
+  readonly hasLeft: boolean;
+  check(): void;
+}
+
 export interface LifecycleParts {
   readonly clock: Clock;
   readonly data: DataKeeper;
   readonly log: Log;
   readonly pauses: PausesApi;
   replicas(): ShutdownReplicas;
+  group(): ShutdownGroup | undefined;
   /** `shutdown-timeout` in ms: how long to wait for replicas. */
   timeoutMs(): number;
   /**
@@ -99,6 +108,7 @@ export type ShutdownWord = 'default' | 'save' | 'nosave' | 'now' | 'force' | 'sa
 
 interface WaitingForReplicas {
   readonly untilMs: number;
+  isOver(): boolean;
   end(outcome: 'over' | 'aborted'): void;
 }
 
@@ -206,9 +216,8 @@ export class ServerLifecycle implements Lifecycle {
     log.notice('User requested shutdown...');
     const delayed = this.parts.delayedRequests();
     if (delayed !== undefined) await delayed;
-    if (!options.now && !replicas().areInSync && (await this.waitForReplicas()) === 'aborted') {
-      return false;
-    }
+    const waiting = options.now ? undefined : this.waitForOthers();
+    if (waiting !== undefined && (await waiting) === 'aborted') return false;
     replicas().report();
     if (!(await this.prepare(options))) {
       log.warning('Errors trying to shut down the server. Check the logs for more information.');
@@ -251,15 +260,24 @@ export class ServerLifecycle implements Lifecycle {
     if (pauses.has('shutdown')) pauses.end('shutdown');
   }
 
-  private async waitForReplicas(): Promise<'over' | 'aborted'> {
-    const { clock, log, pauses, replicas, timeoutMs } = this.parts;
-    const ms = timeoutMs();
-    if (ms === 0) return 'over';
+  /** @returns undefined if there is nothing to wait for */
+  private waitForOthers(): Promise<'over' | 'aborted'> | undefined {
+    const { log, pauses, replicas, timeoutMs } = this.parts;
+    const group = this.parts.group();
+    if (group !== undefined) {
+      group.check();
+      return group.hasLeft ? undefined : this.wait(group.timeoutMs, () => group.hasLeft);
+    }
+    if (replicas().areInSync || timeoutMs() === 0) return undefined;
     replicas().ask();
     pauses.set('shutdown', { waits: 'writes' });
     log.notice('Waiting for replicas before shutting down.');
+    return this.wait(timeoutMs(), () => replicas().areInSync);
+  }
+
+  private async wait(ms: number, isOver: () => boolean): Promise<'over' | 'aborted'> {
     const outcome = await new Promise<'over' | 'aborted'>((end) => {
-      this.waiting = { untilMs: clock.monotonicNow() + ms, end };
+      this.waiting = { untilMs: this.parts.clock.monotonicNow() + ms, isOver, end };
     });
     this.waiting = undefined;
     return outcome;
@@ -269,7 +287,7 @@ export class ServerLifecycle implements Lifecycle {
     const { waiting } = this;
     if (waiting === undefined) return;
     const isOver = this.parts.clock.monotonicNow() >= waiting.untilMs;
-    if (isOver || this.parts.replicas().areInSync) waiting.end('over');
+    if (isOver || waiting.isOver()) waiting.end('over');
   }
 
   /** @returns false if the shutdown must be cancelled */

@@ -11,8 +11,8 @@ export class ListenError extends Error {
   readonly address: string;
   /** The problem, without the address. */
   readonly reason: string;
-  /** What the address is for. 'cluster' is the cluster bus. */
-  readonly kind: 'tcp' | 'tls' | 'unix' | 'cluster' | 'http';
+  /** What the address is for. 'cluster' is the cluster bus, and 'synchronous' is `synchronous-port`. */
+  readonly kind: 'tcp' | 'tls' | 'unix' | 'cluster' | 'synchronous' | 'http';
   readonly host: string | undefined;
   readonly port: number | undefined;
 

@@ -183,10 +183,11 @@ export class WebServer {
   }
 }
 
-function healthOf({ lifecycle, loading, persistence }: Server): string {
+function healthOf({ lifecycle, loading, persistence, replication }: Server): string {
   if (lifecycle.isShutdownPending) return 'shutting down';
   if (loading.isActive) return 'loading';
-  return persistence.diskErrors.fault ?? 'ok';
+  if (persistence.diskErrors.fault !== undefined) return persistence.diskErrors.fault;
+  return replication.election?.isInService === false ? 'waiting for the group' : 'ok';
 }
 
 function isRead({ method }: IncomingMessage): boolean {

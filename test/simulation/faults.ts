@@ -21,6 +21,8 @@ export type FaultKind =
   | 'reset'
   /** They are half-open: they stay silent for good, while new ones work. */
   | 'silence'
+  /** One machine cannot connect to the other, which can connect to it. */
+  | 'refuse'
   /** A server restarts, perhaps without its data: see restarts.ts. */
   | 'restart'
   /** A master is down until Sentinels have replaced it. An admin fails over when it is back. */
@@ -132,6 +134,7 @@ const TAKES_TWO: readonly FaultKind[] = [
   'slow',
   'reset',
   'silence',
+  'refuse',
   'move',
   'reuse',
   'tie',
@@ -266,6 +269,14 @@ export class Faults {
       case 'silence':
         network.silence(host, other);
         return () => {};
+      case 'refuse': {
+        const path = network.path(host, other);
+        path.refuses = true;
+        network.reset(host, other);
+        return () => {
+          path.refuses = false;
+        };
+      }
       case 'kill':
       case 'power':
         target.dies(kind === 'power');

@@ -19,6 +19,7 @@ import { busCost } from './cluster/states/cost.js';
 import { clusterStates } from './cluster/states/scenario.js';
 import { zoneRepair } from './cluster/states/zone.js';
 import { describeFault, drawFaults, type Fault, machineNames } from './faults.js';
+import { election } from './group/election.js';
 import { group } from './group/scenario.js';
 import { sentinelGroup } from './group/under-sentinel.js';
 import { persistence } from './persistence/scenario.js';
@@ -93,6 +94,7 @@ async function runIfWanted<Victim>(scenario: Scenario<Victim>): Promise<void> {
 await runIfWanted(persistence);
 await runIfWanted(replication);
 await runIfWanted(group);
+await runIfWanted(election);
 await runIfWanted(clusterStates);
 await runIfWanted(clusterServers);
 await runIfWanted(clusterHandovers);

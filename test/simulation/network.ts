@@ -28,6 +28,8 @@ const FIRST_PORT = 32_768;
 /** One direction of the route between two machines. */
 export class Path {
   isCut = false;
+  /** Whether new connections are refused, as by a firewall or a wrong name, while the other direction works. */
+  refuses = false;
   /** The latency multiplier. */
   slowness = 1;
   /** Packets held back by a partition. */
@@ -36,7 +38,7 @@ export class Path {
   constructor(readonly draws: Draws) {}
 
   heal(): void {
-    this.isCut = false;
+    this.isCut = this.refuses = false;
     this.slowness = 1;
     for (const go of this.held.splice(0)) go();
   }
@@ -91,7 +93,8 @@ export class Network {
     near.once('ready', onReady);
     this.send(near, () => {
       const listener = this.listeners.get(`${address}:${port}`);
-      if (!to.isUp || to.address !== address || listener === undefined) {
+      const isRefused = this.path(from, to).refuses;
+      if (!to.isUp || to.address !== address || listener === undefined || isRefused) {
         this.send(far, () => near.refused());
         return;
       }

@@ -10,6 +10,7 @@ import {
   clusterServers,
 } from './cluster/servers/scenario.js';
 import { clusterStates } from './cluster/states/scenario.js';
+import { election } from './group/election.js';
 import { group } from './group/scenario.js';
 import { sentinelGroup } from './group/under-sentinel.js';
 import { runSeeds } from './run-seeds.js';
@@ -29,6 +30,7 @@ function findsBugs<Victim>(scenario: Scenario<Victim>, seeds: number): void {
 }
 
 findsBugs(group, 1000);
+findsBugs(election, 300);
 findsBugs(clusterStates, 5000);
 findsBugs(clusterServers, 20);
 findsBugs(clusterHandovers, 200);

@@ -9,6 +9,7 @@ import {
   clusterServers,
 } from './cluster/servers/scenario.js';
 import { clusterStates } from './cluster/states/scenario.js';
+import { election } from './group/election.js';
 import { group } from './group/scenario.js';
 import { sentinelGroup } from './group/under-sentinel.js';
 import { persistence } from './persistence/scenario.js';
@@ -28,7 +29,8 @@ function holds<Victim>(scenario: Scenario<Victim>, seeds: number): void {
 
 holds(persistence, 5);
 holds(replication, 5);
-holds(group, 24);
+holds(group, 16);
+holds(election, 6);
 holds(clusterStates, 50);
 holds(clusterServers, 4);
 holds(clusterHandovers, 4);

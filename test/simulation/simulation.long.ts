@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { Fault } from './faults.js';
+import { election } from './group/election.js';
 import { group } from './group/scenario.js';
 import { persistence } from './persistence/scenario.js';
 import { replication } from './replication/scenario.js';
@@ -39,11 +40,14 @@ it.each([1458, 2241])(
   },
 );
 
-it('A synchronous group violates no rule in seeds that exercise every counted event', async () => {
-  const { counts, failure } = await runSeeds(group, 1, 300);
-  expect(failure).toBeUndefined();
-  expect(Object.keys(counts).filter((name) => counts[name] === 0)).toEqual([]);
-});
+it.each([group, election])(
+  'The scenario $name violates no rule in seeds that exercise every counted event',
+  async (scenario) => {
+    const { counts, failure } = await runSeeds(scenario, 1, 300);
+    expect(failure).toBeUndefined();
+    expect(Object.keys(counts).filter((name) => counts[name] === 0)).toEqual([]);
+  },
+);
 
 it('A failure is shrunk to the faults that cause it', async () => {
   const options = { bug: persistence.bugs['noSync'] };

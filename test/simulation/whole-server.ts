@@ -16,7 +16,7 @@ import { SimulatedClock } from './clock.js';
 import { SimulatedDisk } from './disk.js';
 import type { Fault } from './faults.js';
 import type { Network } from './network.js';
-import { BUS_PORT, SERVER_PORT } from './ports.js';
+import { BUS_PORT, GROUP_PORT, SERVER_PORT } from './ports.js';
 import type { SimulatedSocket } from './socket.js';
 import { type Host, Violation } from './world.js';
 
@@ -93,8 +93,13 @@ export class WholeServer {
       return host.isUp ? stopped : stopped.catch(() => {});
     };
     server.replication.groupDirective.open();
+    server.replication.groupDirective.listening();
     this.onMade();
     network.listen(host, SERVER_PORT, (socket) => server.attach(socket, peerOf(socket)));
+    network.listen(host, GROUP_PORT, (socket) => {
+      if (server.replication.election?.port.isShut) socket.destroy();
+      else server.attach(socket, { ...peerOf(socket), isOnGroupPort: true });
+    });
     const { cluster } = server;
     if (cluster !== undefined) {
       cluster.restore();

@@ -1,11 +1,21 @@
 /** The lines of INFO replication that only a member of a synchronous group has. */
 import type { ReplicationCounters } from '../../replication/counters.js';
+import type { Election } from '../../replication/group/election/election.js';
 import type { MasterRole } from '../../replication/group/master-role.js';
 import type { Member } from '../../replication/group/member.js';
+import type { MemberReport } from '../../replication/group/state/member-report.js';
 import { asInfoText, type InfoLines } from './context.js';
 
-export function groupLines(out: InfoLines, member: Member, counters: ReplicationCounters): void {
-  const { fileError, files, group, asMaster, own, waitReason } = member;
+export function groupLines(
+  out: InfoLines,
+  member: Member,
+  {
+    counters,
+    election,
+  }: { readonly counters: ReplicationCounters; readonly election: Election | undefined },
+): void {
+  const { fileError, files, group, asMaster, own } = member;
+  const waitReason = member.waitReason ?? election?.waitReason;
   out.add('group_name', group.name);
   out.add('group_seat', group.seat);
   out.add('group_size', group.size);
@@ -28,8 +38,40 @@ export function groupLines(out: InfoLines, member: Member, counters: Replication
     out.add('group_instantaneous_wait_usec', Math.round(held?.recentWaitMicros ?? 0));
     out.add('group_closed_clients', counters.groupClosedClients);
   }
+  if (election !== undefined) electionLines(out, election);
   if (waitReason !== undefined) out.add('group_waiting', asInfoText(waitReason));
   if (fileError !== undefined) out.add('group_file_error', asInfoText(fileError));
+}
+
+function electionLines(
+  out: InfoLines,
+  { heard, isInService, port, report, roster }: Election,
+): void {
+  out.add('group_master_seat', port.route?.seat ?? 0);
+  out.add('group_in_service', isInService ? 1 : 0);
+  out.add('group_forwarded_clients', port.connections);
+  for (const [at, server] of roster.servers.entries()) {
+    const known = [report, ...heard].find(({ seat }) => seat === at + 1);
+    const state = known
+      ? reportText(known)
+      : `role=unknown,problem=${asInfoText(roster.problemOf(server, report) ?? '')}`;
+    const { host, port: itsPort } = server.address;
+    out.add(`group_seat${at + 1}`, `host=${host},port=${itsPort},${state}`);
+  }
+}
+
+function reportText({
+  condition,
+  follows,
+  isIntact,
+  isMaster,
+  mode,
+  position,
+  term,
+}: MemberReport): string {
+  const role =
+    mode === 'single' ? 'outside' : term > 0 ? 'master' : isMaster ? 'candidate' : 'replica';
+  return `role=${role},condition=${condition},intact=${Number(isIntact)},follows=${follows},offset=${position?.offset ?? -1}`;
 }
 
 function memberText(asMaster: MasterRole, number: number): string {

@@ -31,7 +31,7 @@ export const replicationSection: InfoSection = {
       out.add('writers_slowed_milliseconds', Math.floor(waitedMs));
     }
     if (replication.lostData.isYielding) out.add('master_yielding', 1);
-    if (replication.member !== undefined) groupLines(out, replication.member, replication.counters);
+    if (replication.member !== undefined) groupLines(out, replication.member, replication);
     if (replication.member && !replication.groupDirective.isInConfigFile)
       out.add('group_in_config_file', 0);
     out.add('master_failover_state', replication.failover.state);

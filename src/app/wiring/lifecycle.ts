@@ -14,6 +14,7 @@ export function makeLifecycle(server: WiredServer, isStarting: () => boolean): S
   return new ServerLifecycle({
     clock,
     replicas: () => server.replication.lastAcks,
+    group: () => server.replication.election,
     timeoutMs: () => config.values['shutdown-timeout'] * 1000,
     data: server.persistence.keeper,
     log,

@@ -4,11 +4,15 @@
  * the shard (SPUBLISH).
  */
 
+import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { ClientFlag } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { PropagateTo } from '../../server/api/propagation.js';
+import { SWITCH_CHANNEL } from '../../server/api/replication/replication.js';
 import { oneKey } from '../key-specs.js';
+
+const RESERVED = new ReplyError(`ERR Only the group's members publish to ${SWITCH_CHANNEL}.`);
 
 export const publish: CommandSpec = {
   name: 'publish',
@@ -26,6 +30,7 @@ export const publish: CommandSpec = {
       call.reply.int(0);
       return;
     }
+    if (call.server.replication.elects && isForgedSwitch(call)) throw RESERVED;
     call.reply.int(call.server.pubsub.publish(call.args, 1, 2));
     passOn(call, 'channel');
   },
@@ -61,4 +66,9 @@ function passOn({ args, db, propagating, server }: Call, kind: 'channel' | 'shar
 function isForCluster({ args, client, server }: Call): boolean {
   if (server.cluster === undefined || (client.flags & ClientFlag.Master) === 0) return false;
   return server.cluster.moves.hearMaster(args.text(1), args.text(2));
+}
+
+/** Clients that use the members as their Sentinels would believe such a message. */
+function isForgedSwitch({ args, client }: Call): boolean {
+  return args.text(1) === SWITCH_CHANNEL && (client.flags & ClientFlag.Master) === 0;
 }

@@ -4,7 +4,7 @@ import type { Call } from '../../server/api/call.js';
 
 /** For the subcommands after which the members of a synchronous group would have different data. */
 export function refuseInGroup({ args, server }: Call): void {
-  if (server.config.values['synchronous-group'] === null) return;
+  if (!server.replication.isMember) return;
   const name = args.text(1).toUpperCase();
   throw new ReplyError(`ERR DEBUG ${name} is not allowed on a member of a synchronous group`);
 }

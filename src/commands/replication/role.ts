@@ -6,6 +6,9 @@ import { clientInfo } from '../../server/api/client-info.js';
 import type { CommandSpec } from '../../server/api/command.js';
 
 const NOT_IN_CLUSTER = new ReplyError('ERR REPLICAOF not allowed in cluster mode.');
+const NOT_IN_GROUP = new ReplyError(
+  'ERR REPLICAOF not allowed with synchronous-members. To move the master, send it FAILOVER.',
+);
 const NOT_NOW = new ReplyError('ERR REPLICAOF not allowed while failing over.');
 const NOT_FOR_REPLICAS = new ReplyError('ERR Command is not valid when client is a replica.');
 const BAD_PORT = new ReplyError('ERR Invalid master port');
@@ -62,6 +65,7 @@ export const replicaof: CommandSpec = {
   run({ args, client, reply, server }: Call) {
     const { config, log, replication } = server;
     if (config.values['cluster-enabled']) throw NOT_IN_CLUSTER;
+    if (replication.elects) throw NOT_IN_GROUP;
     if (replication.failover.state !== 'no-failover') throw NOT_NOW;
     // The server log records which client requested the change.
     const by = () => `(user request from '${clientInfo(client, server.clock.monotonicNow())}')`;

@@ -91,6 +91,14 @@ export const replconf: CommandSpec = {
         call.server.replication.joinGroup(call.client, args.text(i + 1));
         return;
       }
+      if (args.is(i, 'GROUP-WATCH')) {
+        call.server.replication.addWatcher(call.client, args.text(i + 1));
+        return;
+      }
+      if (args.is(i, 'GROUP-FORWARD')) {
+        call.server.replication.addForwarded(call.client, args.text(i + 1));
+        return;
+      }
       if (args.is(i, 'GROUP-FETCH')) {
         call.server.replication.allowFetch(call.client, args.text(i + 1));
         continue;

@@ -130,6 +130,10 @@ export class HeldOutput {
     this.unsampledWaits = this.unsampledMicros = 0;
   }
 
+  get isEmpty(): boolean {
+    return this.batches.isEmpty() && this.open.length === 0;
+  }
+
   /** Whether an offset has waited for some time, in which no other has been confirmed. */
   get isStalled(): boolean {
     const atMs = this.batches.peekFront()?.atMs;

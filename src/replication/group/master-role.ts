@@ -28,7 +28,7 @@ const REFUSAL_MS = 3000;
 /** A member lags if it lacks what the stream had this many calls of `keepAlive` ago. */
 const LAG_SECONDS = 3;
 const UNDOES_RESTORE =
-  "That data supersedes this server's. If you meant to restore a backup, do that with the mode switched off: see docs/synchronous-groups.md.";
+  "That data supersedes this server's. If you meant to restore a backup, use `respd restore`.";
 
 /** What the master needs to know of its own files. */
 export interface MasterFiles {
@@ -89,6 +89,7 @@ export class MasterRole {
       for (const { link } of this.rules.waiting) link.close();
     } else {
       if (this.held !== undefined) this.rules.endTerm('This server has a new role.');
+      else this.parts.onDeposed();
       this.commands.closePostponed();
     }
     if (this.rules.term === 0) this.rules.stop();
@@ -128,6 +129,11 @@ export class MasterRole {
   private get recentRefusal(): string | undefined {
     const { atMs = 0, text } = this.refusal ?? {};
     return this.parts.clock.monotonicNow() - atMs < REFUSAL_MS ? text : undefined;
+  }
+
+  /** The seat of the member that has joined on this connection. */
+  seatOf(client: Client): Seat<MemberLink> | undefined {
+    return this.rules.seats.find(({ link }) => link.client === client);
   }
 
   isMember(client: Client): boolean {
@@ -267,6 +273,7 @@ export class MasterRole {
       if (kind === 'async' && command !== undefined && isDataCommand(command)) held.mark(client);
     }
     const closed = held.abandon();
+    this.parts.onDeposed();
     this.hold(undefined);
     this.commands.suspend();
     this.isWorking = false;
@@ -310,7 +317,7 @@ export class MasterRole {
   }
 }
 
-function acknowledges({ acknowledged }: Seat<MemberLink>): boolean {
+export function acknowledges({ acknowledged }: Seat<MemberLink>): boolean {
   return acknowledged !== undefined;
 }
 

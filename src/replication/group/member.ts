@@ -1,6 +1,6 @@
 /**
  * A member of a synchronous group, in either role. It is loaded only by a server that has
- * `synchronous-group`. docs/group-design.md has the rules.
+ * `synchronous-members` or `synchronous-group`. docs/group-design.md has the rules.
  *
  *     as a replica    joins its master before PSYNC (handshake-steps.ts), and acknowledges after each turn
  *     as the master   seeks a term, and holds output until another member has it (master-role.ts)
@@ -10,20 +10,24 @@ import { type GroupFile, GroupFileError, type Saved } from '../../formats/group-
 import { type GroupRecord, idsDiffer } from '../../formats/group-record.js';
 import type { GroupSeat } from '../../formats/group-seat.js';
 import { ReplyError } from '../../resp/reply-error.js';
+import { NO_MASTER } from '../../server/api/replication/replication.js';
 import type { Client } from '../../server/clients/client.js';
+import type { Peer } from '../../server/clients/peers.js';
 import type { GroupStep } from '../replica/handshake.js';
 import { Fetch, Join, type Step } from './handshake-steps.js';
 import { MasterRole } from './master-role.js';
 import { NO_OFFSET, OwnFiles } from './own-files.js';
 import type { MemberParts } from './parts.js';
-import { type JoinRequest, parseFetch, parseJoin } from './state/messages.js';
+import { type JoinRequest, parseFetch, parseForward, parseJoin } from './state/messages.js';
 import { OwnState } from './state/own-state.js';
 import type { Position } from './state/position.js';
 
 const MALFORMED = 'The request is malformed, or from a release that this one cannot work with.';
 const OTHER_DATA = new ReplyError('GROUP This server is not at the position that the fetch names.');
+const NO_TERM = Buffer.from('-GROUP This server has no term.\r\n');
+const FORWARDED = Buffer.from('+OK\r\n');
 const NOT_A_MEMBER =
-  'It is not a member. If it is meant to be one, it needs synchronous-group, and respd 0.10.0 or later.';
+  'It is not a member. If it is meant to be one, it needs synchronous-members or synchronous-group, and respd 0.10.0 or later.';
 const MEANT_OFF =
   'If the mode is meant to be off, run CONFIG SET synchronous-group "" on the master.';
 
@@ -44,7 +48,8 @@ export class Member {
   /** @param file undefined for a server without files, which is blank after each start */
   constructor(
     private readonly parts: MemberParts,
-    readonly group: GroupSeat,
+    /** Its seat is 0 until the election has found it. */
+    public group: GroupSeat,
     private readonly file: GroupFile | undefined,
     saved: Saved | undefined,
   ) {
@@ -111,6 +116,11 @@ export class Member {
     return { name: group.name, id, position: lineage.kind === 'term' ? own.position : undefined };
   }
 
+  /** Finds out whether group.conf can be written again. */
+  retrySave(): void {
+    if (this.fileError !== undefined) this.save(this.own);
+  }
+
   private save(state: Saved): boolean {
     try {
       this.file?.save(this.group, state);
@@ -159,8 +169,30 @@ export class Member {
       log.notice(`MASTER MODE enabled (failover request from seat ${request.seat})`);
     }
     if (this.asMaster !== undefined) return this.asMaster.join(client, request);
-    const { host, port } = config.values.replicaof!;
-    return `It is a replica of ${host}:${port}. A member must follow the master directly.`;
+    const master = config.values.replicaof!;
+    if (master === NO_MASTER) return 'It is not the master.';
+    return `It is a replica of ${master.host}:${master.port}. A member must follow the master directly.`;
+  }
+
+  /** REPLCONF group-forward: the connection starts afresh, as that of another member's client. @throws ReplyError */
+  addForwarded(client: Client, text: string): void {
+    const { call, clients, config } = this.parts;
+    const claimed = parseForward(text);
+    if (claimed === undefined || !call.canBlock) throw new ReplyError(`GROUP ${MALFORMED}`);
+    const trustsNames = client.isTls && config.values['tls-auth-clients-user'] !== 'off';
+    const peer: Peer = {
+      ...claimed,
+      isLocal: claimed.isLocal && client.isLocal,
+      isTls: claimed.isTls && client.isTls,
+      userNames: trustsNames ? claimed.userNames : [],
+      isUnixSocket: false,
+      isOnGroupPort: true,
+    };
+    clients.detach(client, (transport) => {
+      if (this.asMaster?.held === undefined) return clients.reject(transport, NO_TERM);
+      transport.writeOwned(FORWARDED);
+      clients.add(transport, peer);
+    });
   }
 
   /** REPLCONF group-fetch. @throws ReplyError */
@@ -272,7 +304,7 @@ export class Member {
   }
 
   /** Whether the data is whole and at its offset, so that the role may change. */
-  private get isSettled(): boolean {
+  get isSettled(): boolean {
     const { applier, link, pauses, persistence } = this.parts;
     if (!this.isRunning || persistence.isScripting || persistence.dataLoading.isActive)
       return false;

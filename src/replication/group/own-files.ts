@@ -8,6 +8,7 @@
  */
 import type { Mark } from '../../formats/group-file.js';
 import type { GroupRecord } from '../../formats/group-record.js';
+import { elects } from '../../server/config/types/group.js';
 import type { MemberParts } from './parts.js';
 import type { OwnState } from './state/own-state.js';
 import { isAhead, type Position } from './state/position.js';
@@ -15,7 +16,6 @@ import { isAhead, type Position } from './state/position.js';
 /** The limit of a member that may acknowledge nothing. */
 export const NO_OFFSET = -1;
 
-const HUNG = 'An fsync has not finished within synchronous-timeout';
 const REPLACED = "The AOF's files have been deleted or replaced. BGREWRITEAOF writes them again";
 
 export class OwnFiles {
@@ -78,12 +78,13 @@ export class OwnFiles {
   cron(): void {
     const { clock, config, persistence } = this.parts;
     const { file, supervisor } = persistence.appendOnly;
+    const timeout = elects(config.values) ? 'synchronous-failover-timeout' : 'synchronous-timeout';
     // If this server has been busy or frozen, the fsync's result may be waiting to be read.
-    const isHung =
-      file.writer.syncBeganUs < this.cronUs - config.values['synchronous-timeout'] * 1000;
+    const isHung = file.writer.syncBeganUs < this.cronUs - config.values[timeout] * 1000;
     this.cronUs = clock.micros();
     this.hadNoAof = !config.values.appendonly || (this.hadNoAof && file.state !== 'on');
-    const fault = isHung ? HUNG : supervisor.state === 'replaced' ? REPLACED : undefined;
+    const hung = isHung ? `An fsync has not finished within ${timeout}` : undefined;
+    const fault = hung ?? (supervisor.state === 'replaced' ? REPLACED : undefined);
     persistence.diskErrors.setMemberFault(this.isDurable ? fault : undefined);
   }
 

@@ -5,12 +5,18 @@ import type { Call } from '../../server/api/call.js';
 import type { Clock } from '../../server/api/clock.js';
 import type { Log } from '../../server/api/log.js';
 import type { PausesApi } from '../../server/api/pauses.js';
+import type { MasterAddress, StreamPosition } from '../../server/api/replication/replication.js';
 import type { Clients } from '../../server/clients/clients.js';
 import type { Turn } from '../../server/clients/turn.js';
+import type { CommandTable } from '../../server/command-table/command-table.js';
 import type { Config } from '../../server/config/config.js';
 import type { Execution } from '../../server/execution/execution.js';
 import type { Gate } from '../../server/execution/gate.js';
+import type { AcceptPolicy } from '../../server/network/accept-policy.js';
+import type { Dial } from '../../server/network/dial.js';
+import type { Network } from '../../server/network/network.js';
 import type { Propagation } from '../../server/propagation/propagation.js';
+import type { Pubsub } from '../../server/pubsub/pubsub.js';
 import type { Watches } from '../../server/transactions/watches.js';
 import type { ReplicationCounters } from '../counters.js';
 import type { Failover } from '../failover.js';
@@ -53,4 +59,24 @@ export interface MemberParts {
   promote(): void;
   /** Called after a role change. */
   onRole(): void;
+  /** Called when a master's term or candidacy ends, before its blocked clients are woken. */
+  onDeposed(): void;
+}
+
+/** What a member needs besides, if its group elects the master. */
+export interface ElectionParts extends MemberParts {
+  readonly commands: CommandTable;
+  readonly dial: Dial;
+  readonly pubsub: Pubsub;
+  acceptPolicy(): AcceptPolicy;
+  network(): Pick<Network, 'shutGroupPort'>;
+  scripts(): { readonly busyError: string | undefined };
+  isStopping(): boolean;
+  /** In [0, 1). */
+  random(): number;
+  /** The replication ID and offset that describe the data, if any do. */
+  exactPosition(): StreamPosition | undefined;
+  /** REPLICAOF, and the same before the data is loaded. */
+  follow(master: MasterAddress): void;
+  startAsReplica(master: MasterAddress): void;
 }

@@ -7,9 +7,11 @@
  *
  * Source: `replicationCron` in Redis 7.2's replication.c.
  */
+
 import { encodeRequest } from '../../resp/encode-request.js';
 import type { Log } from '../../server/api/log.js';
 import type { Config } from '../../server/config/config.js';
+import { isMember } from '../../server/config/types/group.js';
 import { type Gate, ServerGate } from '../../server/execution/gate.js';
 import type { ReplicationStream } from '../stream/stream.js';
 import type { Replicas } from './replicas.js';
@@ -69,7 +71,7 @@ export class ReplicationCron {
   private closeUnused(ttlSeconds: number): void {
     const { config, log, replicas, stream } = this.parts;
     // A member's position would go with it.
-    if (config.values['synchronous-group'] !== null) return;
+    if (isMember(config.values)) return;
     if (!stream.isOpen || ttlSeconds === 0 || replicas.absentMs <= ttlSeconds * 1000) return;
     stream.history.renew();
     stream.close();

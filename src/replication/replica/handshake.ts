@@ -105,6 +105,8 @@ type Step =
  * whose fields have a TTL.
  */
 const READS_VALKEY = '9.2.0';
+/** A member's first request, in place of PING. By this, a server at `maxclients` knows to let it in. */
+export const MEMBER_GREETING = encodeRequest('REPLCONF', 'capa', 'member');
 const FAILED: HandshakeEnd = { kind: 'failed' };
 const REJECTED: HandshakeEnd = { kind: 'rejected' };
 const OLD_SNAPSHOT =
@@ -129,7 +131,7 @@ export class Handshake {
   ) {}
 
   begin(): void {
-    this.send(encodeRequest('PING'));
+    this.send(this.facts.group === undefined ? encodeRequest('PING') : MEMBER_GREETING);
   }
 
   /**
@@ -178,8 +180,7 @@ export class Handshake {
 
   private pinged(line: string): HandshakeEnd | undefined {
     const { facts, identity, log } = this;
-    // The source of a fetch and the target of a member's FAILOVER have no link, and may reply MASTERDOWN.
-    if (!line.startsWith('+') && !WANTS_LOGIN.test(line) && facts.group === undefined) {
+    if (!line.startsWith('+') && !WANTS_LOGIN.test(line)) {
       log.warning(`Error reply to PING from master: '${line}'`);
       return FAILED;
     }

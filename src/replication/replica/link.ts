@@ -16,10 +16,11 @@ import type { Duplex } from 'node:stream';
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { descriptorOf } from '../../platform/socket-handles.js';
 import type { Config } from '../../server/api/config.js';
-import type {
-  LinkState,
-  MasterAddress,
-  StreamPosition,
+import {
+  type LinkState,
+  type MasterAddress,
+  NO_MASTER,
+  type StreamPosition,
 } from '../../server/api/replication/replication.js';
 import { IN_PROCESS, networkPeer, type Peer } from '../../server/clients/peers.js';
 import { StreamTransport } from '../../server/clients/stream-transport.js';
@@ -199,7 +200,7 @@ export class MasterLink {
   private connect(verb: 'Connecting to' | 'Reconnecting to'): void {
     const { commands, config, log } = this.parts;
     // The cron tries again.
-    if (commands.hasLeftover) return;
+    if (commands.hasLeftover || this.master === NO_MASTER) return;
     const { host, port } = this.master!;
     const { 'bind-source-addr': from, 'tls-replication': tls } = config.values;
     this.currentAttempts++;

@@ -4,10 +4,12 @@ import type { Persistence } from '../../persistence/persistence.js';
 import type { Call } from '../../server/api/call.js';
 import type { Log } from '../../server/api/log.js';
 import type { FailoverState } from '../../server/api/replication/failover.js';
+import type { MasterAddress } from '../../server/api/replication/replication.js';
 import type { Clients } from '../../server/clients/clients.js';
 import type { ServerClock } from '../../server/clock/clock.js';
 import type { Config } from '../../server/config/config.js';
 import { bytesFromText } from '../../server/config/config-text.js';
+import { masterPassword } from '../../server/config/types/group.js';
 import type { Dial } from '../../server/network/dial.js';
 import type { StreamApplier } from './apply.js';
 import type { DataGuard } from './data-guard.js';
@@ -27,6 +29,8 @@ export interface LinkParts {
   readonly persistence: Persistence;
   /** Defined for a member of a synchronous group. */
   member(): { beginHandshake(): GroupStep; synced(isFull: boolean): void } | undefined;
+  /** This server's entry in `synchronous-members`. */
+  listedAddress(): MasterAddress | undefined;
   readonly dial: Dial;
   random(): number;
   randomHex(bytes: number): string;
@@ -89,15 +93,16 @@ export function makeLink(
 }
 
 function factsOf(
-  { config, guard, listeningPort }: LinkParts,
+  { config, guard, listedAddress, listeningPort }: LinkParts,
   { position }: StreamApplier,
 ): Omit<ReplicaFacts, 'isFailover'> {
-  const { masterauth, masteruser, 'tls-replication': isTls } = config.values;
+  const { masteruser, 'tls-replication': isTls } = config.values;
+  const listed = listedAddress();
   return {
     user: bytesFromText(masteruser),
-    password: bytesFromText(masterauth),
-    port: config.values['replica-announce-port'] || listeningPort(isTls),
-    address: config.values['replica-announce-ip'],
+    password: bytesFromText(masterPassword(config.values)),
+    port: config.values['replica-announce-port'] || (listed?.port ?? listeningPort(isTls)),
+    address: config.values['replica-announce-ip'] || (listed?.host ?? ''),
     position,
     guard,
   };

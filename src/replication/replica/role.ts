@@ -21,6 +21,7 @@ import { type BlockReason, ClientFlag, ClientGate } from '../../server/api/clien
 import { CommandBit } from '../../server/api/command-table.js';
 import type { Log } from '../../server/api/log.js';
 import type { PausesApi } from '../../server/api/pauses.js';
+import { NO_MASTER } from '../../server/api/replication/replication.js';
 import type { Client } from '../../server/clients/client.js';
 import type { CommandTable } from '../../server/command-table/command-table.js';
 import type { Config } from '../../server/config/config.js';
@@ -48,6 +49,7 @@ export interface RoleParts {
 const LINK_DOWN =
   "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
 const UNCONFIRMED = 'MASTERDOWN This former master has not synced with the new one yet.';
+export const LEADERLESS = 'MASTERDOWN The synchronous group has no master now.';
 /** Uses the LOADING code, because clients already retry on it. */
 const NO_DATA = 'LOADING This replica has no data yet: it is waiting for a full sync';
 const UNBLOCKED = new ReplyError(
@@ -205,8 +207,8 @@ export class Role implements ReplicaGate {
   }
 
   private get toMaster(): string {
-    const { host, port } = this.parts.config.values.replicaof!;
-    return `REDIRECT ${host}:${port}`;
+    const master = this.parts.config.values.replicaof!;
+    return master === NO_MASTER ? LEADERLESS : `REDIRECT ${master.host}:${master.port}`;
   }
 
   staleRefusal(bits: number): string | undefined {

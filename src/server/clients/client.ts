@@ -109,6 +109,8 @@ export class Client implements ClientApi {
   readonly createdMs: number;
   readonly isLocal: boolean;
   readonly isTls: boolean;
+  /** Whether it has connected to `synchronous-port`, of this server or of another member. */
+  readonly isOnGroupPort: boolean;
   readonly runner: RequestRunner;
   name = '';
   libName = '';
@@ -165,6 +167,7 @@ export class Client implements ClientApi {
     this.laddr = options.peer.laddr;
     this.isLocal = options.peer.isLocal;
     this.isTls = options.peer.isTls;
+    this.isOnGroupPort = options.peer.isOnGroupPort === true;
     this.createdMs = options.createdMs;
     this.lastInteractionMs = options.createdMs;
     this.lastWrite = 0;

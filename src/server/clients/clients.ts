@@ -34,6 +34,7 @@ import { GATHERED_READ_MAX, GatheredReads, type GatheredReadsHost } from './gath
 import type { OutputBudget } from './output-budget.js';
 import { OutputControl, READ_BYTES } from './output-control.js';
 import type { OutputLimitValues } from './output-limits.js';
+import type { Parked } from './parked.js';
 import { NO_PEER, type Peer } from './peers.js';
 import { describeQueryBufferLimit } from './protocol-error.js';
 import { StreamTransport } from './stream-transport.js';
@@ -158,14 +159,16 @@ export class Clients implements ClientRegistry, ClientOwner, GatheredReadsHost<C
     return this.clients.values();
   }
 
-  /** Accepts or rejects a connection. @returns undefined if it was rejected */
-  add(transport: Transport, peer: Peer): Client | undefined {
+  /**
+   * Accepts or rejects a connection.
+   * @param parked has what has arrived on it so far
+   * @returns undefined if it was rejected
+   */
+  add(transport: Transport, peer: Peer, parked?: Parked): Client | undefined {
     const { executor, stats, log } = this.parts;
     const refusal = this.parts.refusal(peer, transport.descriptor);
     if (refusal !== undefined) {
-      stats.connectionsRejected++;
-      transport.writeOwned(refusal);
-      transport.end();
+      this.reject(transport, refusal);
       return undefined;
     }
     stats.connectionsReceived++;
@@ -173,8 +176,31 @@ export class Clients implements ClientRegistry, ClientOwner, GatheredReadsHost<C
     this.parts.acl.resetClient(client);
     if (peer.userNames?.length) this.parts.acl.authenticateByCertificate(client, peer.userNames);
     log.verbose(`Accepted ${client.addr}`);
-    this.register(client, this.onClientData);
+    this.register(client, this.onClientData, parked);
     return client;
+  }
+
+  /** Sends a connection that is no client an error reply, and closes it. */
+  reject(transport: Transport, refusal: Buffer): void {
+    this.parts.stats.connectionsRejected++;
+    transport.writeOwned(refusal);
+    transport.end();
+  }
+
+  /**
+   * Ends a client after its running command, but keeps the connection open. The peer must send nothing until it
+   * gets an answer.
+   * @param take is given the connection, unless it closes first
+   */
+  detach(client: Client, take: (transport: Transport) => void): void {
+    client.block({ kind: 'async' });
+    this.parts.clock.defer(() => {
+      client.flush();
+      if (client.closed || this.isStopped) return;
+      this.gone(client);
+      if (client.hasEnded) client.transport.destroy();
+      else take(client.transport);
+    });
   }
 
   /** Registers the link to this server's master as a client whose commands are always applied. */
@@ -198,7 +224,7 @@ export class Clients implements ClientRegistry, ClientOwner, GatheredReadsHost<C
     return new Client(transport, this, { peer, id, createdMs, db, budget, user, runner });
   }
 
-  private register(client: Client, onData: OnData): void {
+  private register(client: Client, onData: OnData, parked?: Parked): void {
     this.clients.set(client.id, client);
     const events = {
       client,
@@ -207,7 +233,7 @@ export class Clients implements ClientRegistry, ClientOwner, GatheredReadsHost<C
       onDrain: () => client.drained(),
       onClose: () => this.connectionClosed(client),
     };
-    client.transport.listen(events);
+    (parked ?? client.transport).listen(events);
   }
 
   /** Creates a client without a connection, for commands that the server runs itself. */

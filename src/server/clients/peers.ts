@@ -15,6 +15,10 @@ export interface Peer {
   readonly isTls: boolean;
   /** The ACL users that its verified certificate names, under `tls-auth-clients-user`. */
   readonly userNames?: readonly string[];
+  /** Whether it has connected to `synchronous-port`. */
+  readonly isOnGroupPort?: boolean;
+  /** Whether it has greeted as another member of this server's synchronous group. */
+  readonly isMember?: boolean;
 }
 
 /** The peer of an in-process stream. */

@@ -121,6 +121,11 @@ export class StreamTransport implements Transport {
     if (this.stream instanceof Socket) this.stream.setNoDelay(true).setNoDelay(false);
   }
 
+  /** Half-closes the connection once all data is written. Input still arrives. */
+  endOutput(): void {
+    this.stream.end();
+  }
+
   end(): void {
     this.stream.end(() => this.stream.destroy());
   }

@@ -96,6 +96,20 @@ export class CommandTable implements CommandTableApi {
     return undefined;
   }
 
+  /**
+   * Adds a command that the server has only for a time. ACL rules cannot name it, since they outlast it.
+   * @param permittedLike for each of its full names, the command whose permission it shares
+   * @returns a function that removes it
+   */
+  addTemporary(spec: CommandSpec, permittedLike: (fullName: string) => string): () => void {
+    const command = new RegisteredCommand(spec, undefined);
+    for (const each of [command, ...command.ownSubcommands()])
+      each.id = this.byOriginalName(permittedLike(each.fullName))!.id;
+    this.names.set(spec.name, command);
+    this.commands = [...this.commands, command];
+    return () => void this.rename(spec.name, '');
+  }
+
   resetStats(): void {
     for (const command of this.everything) command.resetStats();
   }

@@ -28,7 +28,7 @@ import {
 } from './directives/index.js';
 import { emulatedDefaults } from './emulated-defaults.js';
 import type { ConfigHost, ConfigRewriter, FileGuard } from './host.js';
-import { MEMBER_DEFAULTS } from './types/group.js';
+import { memberDefaults } from './types/group.js';
 
 /** The properties of the client that affect a CONFIG SET. */
 export interface SetOrigin {
@@ -174,9 +174,9 @@ export class Config {
     this.storeAll(this.impliedSettings());
   }
 
-  /** The defaults that `synchronous-group` replaces while it is set. */
+  /** The defaults that a member of a synchronous group has in place of the usual ones. */
   private get implied(): Readonly<Record<string, string>> {
-    return this.values['synchronous-group'] === null ? {} : MEMBER_DEFAULTS;
+    return memberDefaults(this.values);
   }
 
   /** The implied settings, for the directives that nobody has set. @param given those that are being set */

@@ -38,7 +38,7 @@ import { readingsOf } from './line-readings.js';
 import { loadModule } from './modules.js';
 import { type DirectiveLine, optionLines, REPEATED } from './option-lines.js';
 import { loadSecrets, namesSecretFile, sentinelSecretLines } from './secret-files.js';
-import { groupConflict } from './types/group.js';
+import { elects, groupConflict, groupDirectiveOf } from './types/group.js';
 import { wordsOf } from './types/list.js';
 
 /** The sources to read. Paths are absolute. */
@@ -448,7 +448,12 @@ class ConfigReader {
     }
     const conflict = groupConflict(values);
     if (conflict !== undefined)
-      throw new ConfigError('CONFLICT', conflict, { directive: 'synchronous-group' });
+      throw new ConfigError('CONFLICT', conflict, { directive: groupDirectiveOf(values) });
+    if (elects(values) && values.replicaof !== null) {
+      const why =
+        'replicaof cannot be used with synchronous-members, which elect their master. Remove it';
+      throw new ConfigError('CONFLICT', why, { directive: 'replicaof' });
+    }
     if (!values['cluster-enabled']) return;
     if (values['cluster-bus-port-protected-mode'] && !values['tls-cluster'])
       throw new ConfigError('CONFLICT', OPEN_BUS, { directive: 'cluster-bus-port-protected-mode' });

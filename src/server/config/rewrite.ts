@@ -16,6 +16,7 @@
  *
  * The rules follow rewriteConfig in Redis's config.c.
  */
+
 import { quoteBytes } from '../../text/quote.js';
 import { ZEROED_ADVICE, zeroedPlace } from '../../text/zeroed-text.js';
 import type { Config } from './config.js';
@@ -28,6 +29,7 @@ import { type ConfigFiles, type ConfigRewriter, FileFailure } from './host.js';
 import { readingsOf } from './line-readings.js';
 import { isFromFile } from './secret-files.js';
 import { holdsSecret } from './secret-lines.js';
+import { elects } from './types/group.js';
 
 /** The keywords other than directives that can start a line. */
 const FILE_ONLY: ReadonlySet<string> = new Set([
@@ -208,10 +210,10 @@ function quoted(word: string): string {
   return /["']/.test(word) ? quoteBytes(bytesFromText(word)) : word;
 }
 
-/** A Sentinel has no save points, and a cluster node's master is stored in nodes.conf. */
+/** A Sentinel has no save points, a cluster node's master is stored in nodes.conf, and a group elects its own. */
 function isLeftOut(name: string, config: Config, isSentinel: boolean): boolean {
   if (name === 'save') return isSentinel;
-  return name === 'replicaof' && config.values['cluster-enabled'];
+  return name === 'replicaof' && (config.values['cluster-enabled'] || elects(config.values));
 }
 
 /** A rewrite would hide damage without restoring lines such as `include` and `rename-command`. */

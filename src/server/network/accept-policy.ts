@@ -35,21 +35,25 @@ export interface AcceptPolicyParts {
   readonly files: SpareFiles;
   /** Whether the default user needs no authentication. */
   defaultUserIsOpen(): boolean;
+  /** How many connections beyond `maxclients` are kept for the other members of a synchronous group. */
+  reserve(): number;
 }
 
 export class AcceptPolicy {
   constructor(private readonly parts: AcceptPolicyParts) {}
 
   /** Whether there is no capacity for another connection. @param descriptor of its socket, or -1 */
-  isFull(descriptor: number): boolean {
-    const { connections, files, values } = this.parts;
-    return connections() >= values.maxclients || files.isTouchedBy(descriptor);
+  isFull(descriptor: number, mayBeMember = true): boolean {
+    const { connections, files, reserve, values } = this.parts;
+    const limit = values.maxclients + (mayBeMember ? reserve() : 0);
+    return connections() >= limit || files.isTouchedBy(descriptor);
   }
 
   /** The error with which to reject a connection, or undefined to accept it. */
   refusal(peer: Peer, descriptor: number): Buffer | undefined {
     const { values } = this.parts;
-    if (this.isFull(descriptor)) return values['cluster-enabled'] ? FULL_CLUSTER : FULL;
+    if (this.isFull(descriptor, peer.isMember === true))
+      return values['cluster-enabled'] ? FULL_CLUSTER : FULL;
     if (values['protected-mode'] && !peer.isLocal && this.parts.defaultUserIsOpen()) {
       return PROTECTED;
     }

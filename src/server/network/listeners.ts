@@ -21,7 +21,7 @@ import { changeGroup } from './file-group.js';
 import { assertNoConflict, type TcpAddress } from './port-conflict.js';
 
 /** The listener names used in INFO and the server log. */
-export type ListenerKind = 'tcp' | 'tls' | 'unix' | 'cluster';
+export type ListenerKind = 'tcp' | 'tls' | 'unix' | 'cluster' | 'synchronous';
 
 /** A listener, as INFO reports it. */
 export interface ListenerFacts {
@@ -53,6 +53,8 @@ export interface AcceptOptions {
   readonly log: Log;
   /** Whether the listener keeps the process alive. */
   readonly keepsProcess: boolean;
+  /** Whether `onSocket` makes a transport of the socket itself, without a TLS handshake. */
+  readonly isClear?: boolean;
   onSocket(socket: Socket): void;
   /** Receives bare TCP handles instead of `onSocket`, where the runtime allows it. */
   readonly onHandle?: ((handle: TcpHandle) => void) | undefined;
@@ -196,9 +198,8 @@ export class UnixListener {
   }
 }
 
-function newServer({ keepsProcess, kind, onSocket }: AcceptOptions): Server {
+function newServer({ isClear = false, keepsProcess, onSocket }: AcceptOptions): Server {
   // A TLS handshake starts reading by itself, and a half-close during it closes the socket.
-  const isClear = kind === 'tcp' || kind === 'unix';
   const options = { pauseOnConnect: isClear, allowHalfOpen: isClear, noDelay: true };
   const server = createServer(options, (socket) => {
     if (!keepsProcess) socket.unref();

@@ -5,6 +5,8 @@
  *     unix (unixsocket) ──────────────────────────────────┼─> accept policy ──> clients
  *     tls  (tls-port)   ──> accept policy ──> handshake ──┘
  *
+ * `synchronous-port` is like the TLS port if the server has one, and otherwise like the TCP port.
+ *
  * CONFIG SET of `port`, `tls-port` or `bind` rebinds the sockets, and CONFIG SET of a TLS directive
  * reloads the certificates. Existing connections stay open. If a change fails, it is rejected and
  * the previous setting stays in effect.
@@ -93,6 +95,11 @@ export class Network {
   private readonly tcp: PortListener;
   private readonly tls: PortListener;
   private readonly unix: UnixListener;
+  /** For `synchronous-port`. It changes in turns, because an election may ask while CONFIG SET is under way. */
+  private group: PortListener | undefined = undefined;
+  private groupChanged: Promise<unknown> = Promise.resolve();
+  private isGroupShut = false;
+  private isOpen = false;
   private acceptor: TlsAcceptor | undefined = undefined;
   /**
    * The options built from the certificate files; undefined if they must be read before the next
@@ -114,26 +121,29 @@ export class Network {
   private readonly readBuffer = newReadBuffer();
 
   constructor(private readonly parts: NetworkParts) {
-    const { config, keepsProcess, log } = parts;
-    const accept = (kind: ListenerKind, onSocket: (socket: Socket) => void): AcceptOptions => ({
-      kind,
-      keepsProcess,
-      log,
-      onSocket: (socket) => {
-        if (kind !== 'unix') this.queue?.accepted();
-        onSocket(socket);
-      },
-    });
+    const { config } = parts;
     const hasThreads = config.values['io-threads'] > 1;
     this.tcp = new PortListener({
-      ...accept('tcp', (socket) => this.accepted(socket, networkPeer(socket))),
+      ...this.acceptOptions('tcp', false, networkPeer),
       onHandle: hasThreads ? undefined : (handle) => this.acceptedHandle(handle),
     });
-    this.tls = new PortListener(accept('tls', (socket) => this.acceptedTls(socket)));
-    this.unix = new UnixListener(
-      accept('unix', (socket) => this.accepted(socket, unixPeer(this.unix.path))),
-    );
+    this.tls = new PortListener(this.acceptOptions('tls', true, networkPeer));
+    this.unix = new UnixListener(this.acceptOptions('unix', false, () => unixPeer(this.unix.path)));
     this.followConfig(config);
+  }
+
+  private acceptOptions(
+    kind: ListenerKind,
+    isTls: boolean,
+    peerOf: (socket: Socket, isTls: boolean) => Peer,
+  ): AcceptOptions {
+    const { keepsProcess, log } = this.parts;
+    const onSocket = (socket: Socket): void => {
+      if (kind !== 'unix') this.queue?.accepted();
+      if (isTls) this.acceptedTls(socket, peerOf(socket, true));
+      else this.accepted(socket, peerOf(socket, false));
+    };
+    return { isClear: !isTls, keepsProcess, kind, log, onSocket };
   }
 
   /** The plain TCP port, or 0 if there is none. */
@@ -144,6 +154,20 @@ export class Network {
   /** The TLS port, or 0 if there is none. */
   get tlsPort(): number {
     return this.tls.port;
+  }
+
+  /** `synchronous-port`, or 0 while the server does not listen on it. */
+  get groupPort(): number {
+    return this.group?.port ?? 0;
+  }
+
+  /**
+   * Stops listening on `synchronous-port`, so that clients try another address, or listens again.
+   * @returns false if that has failed, which is logged
+   */
+  async shutGroupPort(isShut: boolean): Promise<boolean> {
+    this.isGroupShut = isShut;
+    return (await this.attempt(PORT_FAILURE, () => this.listenGroup())) === undefined;
   }
 
   /** The number of TLS handshakes in progress. */
@@ -193,6 +217,8 @@ export class Network {
         });
       }
       await this.listenTls();
+      this.isOpen = true;
+      await this.listenGroup();
     } catch (error) {
       await this.close();
       throw error;
@@ -237,12 +263,14 @@ export class Network {
    * replies.
    */
   async close(): Promise<void> {
+    this.isOpen = false;
     this.arrivals.flush();
     this.acceptor?.close();
     await Promise.all([
       this.tcp.close(),
       this.tls.close(),
       this.unix.close(),
+      this.listenGroup(),
       this.threads?.stop(),
     ]);
   }
@@ -275,9 +303,8 @@ export class Network {
    * Checks `maxclients` before the handshake. No error can be sent yet, so the socket is just
    * closed.
    */
-  private acceptedTls(socket: Socket): void {
+  private acceptedTls(socket: Socket, peer: Peer): void {
     const { acceptPolicy, stats } = this.parts;
-    const peer = networkPeer(socket, true);
     if (acceptPolicy.isFull(descriptorOf(socket))) {
       stats.connectionsRejected++;
       socket.destroy();
@@ -310,12 +337,17 @@ export class Network {
     onListening('tls-port', () => {
       // As in Redis, certificates that were not needed until now are loaded here.
       if (this.tlsOptions === undefined && !this.configured()) return TLS_FAILURE;
-      return this.attempt(PORT_FAILURE, () => this.listenTls());
+      return this.attempt(PORT_FAILURE, async () => {
+        await this.listenTls();
+        await this.listenGroup();
+      });
     });
+    onListening('synchronous-port', () => this.attempt(PORT_FAILURE, () => this.listenGroup()));
     onListening('bind', () =>
       this.attempt('Failed to bind to specified addresses.', async () => {
         await this.listenTcp();
         await this.listenTls();
+        await this.listenGroup();
       }),
     );
     config.onChange(TLS_DIRECTIVES, () => {
@@ -394,6 +426,25 @@ export class Network {
     const { bind, 'tls-port': port } = this.parts.config.values;
     if (port === 0 && !this.parts.freePorts.has('tls-port')) return this.tls.close();
     return this.tls.listen({ bind, port });
+  }
+
+  /** Listens according to the current `bind`, `synchronous-port` and `tls-port`. @throws ListenError */
+  private listenGroup(): Promise<void> {
+    const peerOf = (socket: Socket, isTls: boolean): Peer => ({
+      ...networkPeer(socket, isTls),
+      isOnGroupPort: true,
+    });
+    const change = async (): Promise<void> => {
+      const { bind, 'synchronous-port': port } = this.parts.config.values;
+      const isWanted = port !== 0 || this.parts.freePorts.has('synchronous-port');
+      await this.group?.close();
+      if (!isWanted || !this.isOpen || this.isGroupShut) return;
+      this.group = new PortListener(this.acceptOptions('synchronous', this.tlsPort !== 0, peerOf));
+      await this.group.listen({ bind, port });
+    };
+    const changed = this.groupChanged.then(change);
+    this.groupChanged = changed.catch(() => {});
+    return changed;
   }
 
   /** @returns `failure` if the action throws */

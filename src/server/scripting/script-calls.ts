@@ -65,7 +65,7 @@ export interface ScriptCallsParts {
   readonly slots: ScriptSlots | undefined;
   /** Whether `mayRun` rejects a wrong number of arguments, as in Redis 8. */
   checksArity(): boolean;
-  /** Whether the server has `synchronous-group`. */
+  /** Whether the server is a member of a synchronous group. */
   isInGroup(): boolean;
   /** Monotonic microseconds. */
   micros(): number;

@@ -36,6 +36,7 @@ import type { Client } from '../clients/client.js';
 import type { ServerClock } from '../clock/clock.js';
 import type { CommandTable, RegisteredCommand } from '../command-table/command-table.js';
 import type { Config } from '../config/config.js';
+import { isMember } from '../config/types/group.js';
 import { type Gate, type ScriptGate, ServerGate } from '../execution/gate.js';
 import type { NestedCommands } from '../execution/nested-commands.js';
 import type { ResumedCommand, ResumedCommands } from '../execution/resumed-commands.js';
@@ -182,7 +183,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
       refusals: parts.refusals,
       slots: parts.slots,
       checksArity: () => config.follows.luaAclArity,
-      isInGroup: () => config.values['synchronous-group'] !== null,
+      isInGroup: () => isMember(config.values),
       propagation: parts.propagation,
       micros: () => clock.micros(),
     });

@@ -1,5 +1,5 @@
 /**
- * The rules that a group must keep. D1, D4 and D7 are checked at the end (scenario.ts), the others after each event.
+ * The rules that a group must keep. D1, D4, D7 and D8 are checked at the end (scenario.ts, election.ts), the others after each event.
  *
  *     D1  The clients' histories are linearizable, and no message shows a write that is lost.
  *     D2  Only a restart, a divergence or a failed load lowers a position.
@@ -7,7 +7,9 @@
  *     D4  After the faults, the members serve again. Then all have the same data.
  *     D5  No term begins twice.
  *     D6  A member that is intact after a start has every term and write that it has acknowledged.
- *     D7  Two intact members serve without the third. Durable ones do so after a power cut too.
+ *     D7  Two intact members serve without the third. Durable ones do so after a power cut too. If they elect, they
+ *         do so within the failover timeout and a second, plus any sync.
+ *     D8  While an elected master and one member hear each other, the term stays, whatever happens to the third.
  *
  * A run continues after a violation, so that it shows whether clients are harmed.
  */
@@ -16,7 +18,7 @@ import { Violation, type World } from '../world.js';
 import type { Clients } from './clients.js';
 import type { Machine, Step } from './machine.js';
 
-type Rule = 'D1' | 'D2' | 'D3' | 'D4' | 'D5' | 'D6' | 'D7';
+type Rule = 'D1' | 'D2' | 'D3' | 'D4' | 'D5' | 'D6' | 'D7' | 'D8';
 
 /** The rules for operation, by the log lines that show them at work. */
 const LOGGED = {

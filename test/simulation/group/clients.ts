@@ -1,12 +1,14 @@
 /**
  * The clients of the group scenario. Each stays with one member, and uses it whenever it says `master`, so a
  * deposed master keeps its clients. They run two of the workloads of test/linearizability. One more
- * client for each member announces its writes to a subscriber, and sets keys that expire soon.
+ * client for each member announces its writes to a subscriber, and sets keys that expire soon. If the members
+ * elect, the patient clients use `synchronous-port`, whatever their member says.
  */
 import { History } from '../../linearizability/history.js';
 import { type Command, pipelineOf, transaction } from '../../linearizability/operation.js';
 import { WORKLOADS } from '../../linearizability/workloads.js';
 import { plain, type RespClient } from '../../support/resp-client.js';
+import { GROUP_PORT, SERVER_PORT } from '../ports.js';
 import { Draws } from '../random.js';
 import type { Host } from '../world.js';
 import type { Machine } from './machine.js';
@@ -79,8 +81,10 @@ export class Clients {
     const draws = world.draws(name);
     const reading = new Reading(world.seed, name);
     let connection: RespClient | undefined;
-    while (await this.waitForMaster(member, draws, this.gapMs)) {
-      connection ??= script.connect(this.hosts[index], member.host);
+    const usesGroupPort = () => index === 1 && member.election !== undefined;
+    while (await this.waitForMaster(member, draws, this.gapMs, usesGroupPort)) {
+      const port = usesGroupPort() ? GROUP_PORT : SERVER_PORT;
+      connection ??= script.connect(this.hosts[index], member.host, port);
       const operation = history.begin(
         name,
         this.onlyReads.includes(member) ? reading : draws,
@@ -116,9 +120,14 @@ export class Clients {
   }
 
   /** Pauses at least once. Asking with ROLE would take most of a run's time. @returns false at the end */
-  private async waitForMaster(member: Machine, draws: Draws, meanMs: number): Promise<boolean> {
+  private async waitForMaster(
+    member: Machine,
+    draws: Draws,
+    meanMs: number,
+    needsNone = () => false,
+  ): Promise<boolean> {
     do await this.script.sleep(draws.about(meanMs));
-    while (!this.isOver && !member.saysMaster);
+    while (!this.isOver && !member.saysMaster && !needsNone());
     return !this.isOver;
   }
 

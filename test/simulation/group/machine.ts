@@ -1,4 +1,5 @@
 /** A server of the group scenario, and what the scenario knows about it without asking the server. */
+import type { Election } from '../../../src/replication/group/election/election.js';
 import { Join } from '../../../src/replication/group/handshake-steps.js';
 import type { Member } from '../../../src/replication/group/member.js';
 import { isAhead, type Position } from '../../../src/replication/group/state/position.js';
@@ -43,6 +44,10 @@ export class Machine extends WholeServer {
 
   get member(): Member | undefined {
     return this.isReady ? this.server.replication.member : undefined;
+  }
+
+  get election(): Election | undefined {
+    return this.isReady ? this.server.replication.election : undefined;
   }
 
   get saysMaster(): boolean {

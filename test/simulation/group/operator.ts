@@ -4,6 +4,7 @@
  */
 import type { Command } from '../../linearizability/operation.js';
 import type { Reply } from '../../support/resp-client.js';
+import type { Fault } from '../faults.js';
 import { SERVER_PORT } from '../ports.js';
 import type { Draws } from '../random.js';
 import type { WholeServer } from '../whole-server.js';
@@ -106,6 +107,20 @@ export class Operator {
     await this.send(machine, ['CONFIG', 'SET', 'appendfsync', appendfsync]);
   }
 
+  /** The faults of one server that need no choice of a master. @returns undefined for any other */
+  inflict(machine: Machine, { forMs, kind, size }: Fault): Promise<void> | undefined {
+    if (kind === 'policy') return this.setPolicy(machine, size < 0.5 ? 'always' : 'everysec');
+    if (kind === 'stop') return this.shutDown(machine, size < 0.5);
+    if (kind === 'restart') this.replace(machine, 'wipe', forMs);
+    else if (kind === 'damage') this.replace(machine, 'damage', forMs);
+    else if (kind === 'blackout') this.blackOut(forMs);
+    else if (kind === 'eio') {
+      const operations = this.draws.pick([/^(write|rename)$/, /^sync/]);
+      if (machine.isReady) machine.disk.errors = { operations, chance: size };
+    } else return undefined;
+    return Promise.resolve();
+  }
+
   // ---- restarts
 
   /** Whether the promise covers a restart. With `appendfsync always`, it covers any that keeps the disk. */
@@ -140,7 +155,13 @@ export class Operator {
     machine.isDoomed = true;
     const { life } = machine.host;
     const refusal = await this.send(machine, isHasty ? ['SHUTDOWN', 'NOW'] : ['SHUTDOWN']);
-    if (refusal === undefined) await this.script.until(() => machine.host.life !== life, 60_000);
+    // A server that was asleep may not have got the command.
+    const { host, server } = machine;
+    const isIdle = () =>
+      host.busyUntilUs + PATIENCE_MS * 1000 < host.world.nowUs &&
+      !server.lifecycle.isShutdownPending;
+    if (refusal === undefined)
+      await this.script.until(() => host.life !== life || isIdle(), 60_000);
     machine.isDoomed = false;
   }
 }

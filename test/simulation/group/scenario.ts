@@ -226,16 +226,9 @@ class GroupRun {
   private async undergo(machine: Machine, fault: Fault): Promise<void> {
     const { draws, operator, stage } = this;
     const { forMs, kind, size } = fault;
-    if (kind === 'restart') operator.replace(machine, 'wipe', forMs);
-    else if (kind === 'damage') operator.replace(machine, 'damage', forMs);
-    else if (kind === 'policy')
-      await operator.setPolicy(machine, size < 0.5 ? 'always' : 'everysec');
+    const done = operator.inflict(machine, fault);
+    if (done !== undefined) await done;
     else if (kind === 'stranger') await stage.intrude(machine, forMs);
-    else if (kind === 'blackout') operator.blackOut(forMs);
-    else if (kind === 'eio') {
-      const operations = draws.pick([/^(write|rename)$/, /^sync/]);
-      if (machine.isReady) machine.disk.errors = { operations, chance: size };
-    } else if (kind === 'stop') await operator.shutDown(machine, size < 0.5);
     else if (kind === 'failover') await operator.failOver(machine, size < 0.5);
     else if (kind === 'repoint') await operator.point(machine, draws.pick(operator.members));
     else if (kind === 'ambush') await this.ambush(fault);

@@ -37,8 +37,8 @@ export class Script {
     return holds();
   }
 
-  connect(from: Host, to: Host): RespClient {
-    return new RespClient(this.network.connect(from, to.address, SERVER_PORT, () => {}));
+  connect(from: Host, to: Host, port = SERVER_PORT): RespClient {
+    return new RespClient(this.network.connect(from, to.address, port, () => {}));
   }
 
   /** @returns undefined if the connection breaks, or at the timeout, which closes it */

@@ -115,7 +115,7 @@ class Run {
         const order = ['SENTINEL', 'FAILOVER', 'm', ...(size < 0.5 ? ['COORDINATED'] : [])];
         if (kind === 'failover') script.spawn(operator.send(operator.draws.pick(sentinels), order));
         else if (kind === 'blackout') operator.blackOut(forMs);
-        else if (server instanceof Machine) operator.replace(server, forMs);
+        else if (server instanceof Machine) operator.replace(server, 'wipe', forMs);
       },
     };
   }

@@ -1,5 +1,7 @@
-/** Says whom a master that does not serve waits for, and why: for the server log, INFO and the waiting members. */
+/** Says whom a group that does not serve waits for, and why: for the server log, INFO and the waiting members. */
 
+import { hasOwnKeys } from './election-rules.js';
+import type { MemberReport } from './member-report.js';
 import { isAhead } from './position.js';
 import { hasOutsideKeys, mayCompare, wouldEmpty } from './quorum.js';
 import type { Link, Seat, TermRules } from './term-rules.js';
@@ -75,4 +77,38 @@ function stateOf(rules: TermRules, seat: Seat<Link>): string {
   if (rules.offer !== 0 && rules.hasAccepted(seat, rules.offer)) return 'has accepted';
   if (rules.term === 0 && isAhead(report.position, rules.own.position)) return 'has newer data';
   return report.isIntact ? 'waits, and is intact' : 'waits, but is not intact';
+}
+
+/** Why nobody stands, as far as one member can tell. */
+export function explainElection(own: MemberReport, heard: readonly MemberReport[]): string {
+  const all = [own, ...heard].sort((a, b) => a.seat - b.seat);
+  const owners = all.filter((member) => member.mode === 'elects' && hasOwnKeys(member, all));
+  if (owners.length > 0) {
+    const seats = owners.map(
+      ({ seat }) => `Seat ${seat} has keys that another server's data would replace.`,
+    );
+    return `${seats.join(' ')} Only one server may bring data. Restart the others with an empty dir. \`respd restore --merge\` can then add the keys of their files.`;
+  }
+  const single = heard.find(({ mode, seat }) => mode === 'single' && seat === own.follows);
+  if (single !== undefined)
+    return `Seat ${single.seat} is no member yet, and this server replicates it. Set synchronous-members there too.`;
+  const unknown = all.length === 3 ? all.find((member) => !mayCompare(member, all, 3)) : undefined;
+  if (unknown !== undefined)
+    return `Seat ${unknown.seat} has keys, but cannot tell how recent they are. Restart it with an empty dir.`;
+  const need = all.some(({ promise }) => promise > 0)
+    ? 'The group needs two intact members that hear each other, or else all three.'
+    : 'A new group needs all three members.';
+  return [need, ...all.map((member) => `Seat ${member.seat} ${conditionOf(member, own)}.`)].join(
+    ' ',
+  );
+}
+
+function conditionOf(member: MemberReport, own: MemberReport): string {
+  const { condition, follows, hears, isFree, isIntact, mode, promise } = member;
+  if (mode !== 'elects') return 'has no synchronous-members';
+  if (condition === 'stuck') return 'cannot write, or is busy with a script';
+  if (condition !== 'ready' && condition !== 'resting') return `is ${condition}`;
+  if (member !== own && !hears.includes(own.seat)) return 'does not hear this server';
+  if (!isFree && follows !== 0) return `follows seat ${follows}`;
+  return promise === 0 ? 'is new' : isIntact ? 'is intact' : 'is not intact';
 }

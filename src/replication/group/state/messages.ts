@@ -1,5 +1,6 @@
 /**
- * The messages of a group. They are part of the replication handshake, and precede PSYNC.
+ * The messages of a group. The join and the fetch are part of the replication handshake, and precede PSYNC.
+ * member-report.ts has those of the election.
  *
  *     REPLCONF group-join "v=1 name=orders seat=2 size=3 run=ID promise=7 term=7 offset=912 …"
  *         +WAIT <reason>             after a second without news; the member asks again
@@ -9,11 +10,14 @@
  *         -GROUP …                   any other refusal
  *     REPLCONF group-fetch "v=1 run=ID term=7 offset=912"
  *         +OK                        this is that process, still at that position; PSYNC follows
+ *     REPLCONF group-forward "v=1&addr=10.0.0.9%3A50412&laddr=…&local=0&tls=1&user=alice"
+ *         +OK                        the connection is now that client's, and is not authenticated
  *
  * `term=0 offset=0` is position zero, and an unknown position has `known=0`. A member without an ID sends
  * `id=none`. One that omits the field, as 0.10.0 does, gets no ID. A later release may add fields, which are
  * ignored, and must raise `v` for any other change.
  */
+import { URLSearchParams } from 'node:url';
 import type { GroupSeat } from '../../../formats/group-seat.js';
 import { type Position, type Report, ZERO } from './position.js';
 
@@ -34,6 +38,16 @@ export interface FetchRequest {
   readonly position: Position;
 }
 
+/** A client of `synchronous-port`, as the member sees it that has accepted its connection. */
+export interface Forwarded {
+  readonly addr: string;
+  readonly laddr: string;
+  readonly isLocal: boolean;
+  readonly isTls: boolean;
+  /** The users that its certificate names. */
+  readonly userNames?: readonly string[];
+}
+
 export type Answer =
   | { readonly kind: 'wait'; readonly reason: string }
   | { readonly kind: 'offer'; readonly term: number }
@@ -43,7 +57,8 @@ const VERSION = 1;
 const NUMBER = /^\d{1,15}$/;
 const WORD = /^[\w.-]{1,64}$/;
 const ID = /^[0-9a-f]{1,64}$/;
-const NO_ID = 'none';
+const ADDRESS = /^[\w.:%?[\]-]{1,100}$/;
+export const NO_ID = 'none';
 
 export function formatJoin(request: JoinRequest): string {
   const { accepted, name, position, promise, runId, seat, size } = request;
@@ -113,6 +128,22 @@ export function parseFetch(text: string): FetchRequest | undefined {
   return fields && { runId: fields.run, position: { term: fields.term, offset: fields.offset } };
 }
 
+export function formatForward({ addr, isLocal, isTls, laddr, userNames = [] }: Forwarded): string {
+  const [v, local, tls] = [`${VERSION}`, `${Number(isLocal)}`, `${Number(isTls)}`];
+  const fields = new URLSearchParams({ v, addr, laddr, local, tls });
+  for (const name of userNames) fields.append('user', name);
+  return `${fields}`;
+}
+
+export function parseForward(text: string): Required<Forwarded> | undefined {
+  const fields = new URLSearchParams(text);
+  const [addr, laddr] = [fields.get('addr') ?? '', fields.get('laddr') ?? ''];
+  if (fields.get('v') !== `${VERSION}` || !ADDRESS.test(addr) || !ADDRESS.test(laddr))
+    return undefined;
+  const [isLocal, isTls] = [fields.has('local', '1'), fields.has('tls', '1')];
+  return { addr, laddr, isLocal, isTls, userNames: fields.getAll('user') };
+}
+
 /** The text of the status reply. */
 export function formatAnswer(answer: Answer): string {
   if (answer.kind === 'wait') return `WAIT ${answer.reason}`;
@@ -134,13 +165,13 @@ export function parseAnswer(line: string): Answer | undefined {
   return { kind: 'admit', position: { term, offset }, id };
 }
 
-function formatFields(fields: Record<string, string | number>): string {
+export function formatFields(fields: Record<string, string | number>): string {
   return Object.entries({ v: VERSION, ...fields })
     .map(([name, value]) => `${name}=${value}`)
     .join(' ');
 }
 
-function parseFields<Word extends string, Count extends string>(
+export function parseFields<Word extends string, Count extends string>(
   text: string,
   words: readonly Word[],
   numbers: readonly Count[],

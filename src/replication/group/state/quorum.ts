@@ -9,8 +9,13 @@ import { isAhead, type Report } from './position.js';
 /** Rule 3: whether `own` may begin a term with exactly these members. */
 export function isQuorum(own: Report, others: readonly Report[], size: number): boolean {
   if (others.some(({ position }) => isAhead(position, own.position))) return false;
+  return !wouldEmpty(own, others) && areEnough(own, others, size);
+}
+
+/** Rule 3 apart from the positions, which a fetch can change. */
+export function areEnough(own: Report, others: readonly Report[], size: number): boolean {
   if (own.isIntact && others.some(({ isIntact }) => isIntact)) return true;
-  if (others.length < size - 1 || wouldEmpty(own, others)) return false;
+  if (others.length < size - 1) return false;
   const all = [own, ...others];
   return all.every((member) => mayCompare(member, all, size));
 }

@@ -12,6 +12,8 @@ import type { ReplicasApi } from './replicas.js';
 export const HELLO_CHANNEL = '__sentinel__:hello';
 /** How the name of that subscriber begins if the Sentinel is a respd. */
 export const OWN_SENTINEL_PREFIX = 'sentinel-respd-';
+/** Sentinels, and the members of a group that elects, announce a new master on this channel. */
+export const SWITCH_CHANNEL = '+switch-master';
 
 /**
  * A position in a replication history. RDB files store one, so that a partial resync can follow a
@@ -44,6 +46,9 @@ export interface LoadedHistory {
 
 export type { MasterAddress };
 
+/** What a member of a synchronous group follows while that has no master. Sentinel writes an unknown one so. */
+export const NO_MASTER: MasterAddress = { host: '?', port: 0 };
+
 /** The state of the link to the master, as ROLE names it. */
 export type LinkState = 'connect' | 'connecting' | 'handshake' | 'sync' | 'connected';
 
@@ -52,6 +57,9 @@ export interface ReplicationApi {
   readonly isReplica: boolean;
   /** Whether it may not change its data: it is a replica, or a group's master without a term. */
   readonly isPassive: boolean;
+  /** Whether it is a member of a synchronous group, and whether that elects its master. */
+  readonly isMember: boolean;
+  readonly elects: boolean;
   readonly replicas: ReplicasApi;
   readonly waits: AckWaitsApi;
   readonly failover: FailoverApi;
@@ -62,6 +70,9 @@ export interface ReplicationApi {
   /** REPLCONF group-join, which replies later, and REPLCONF group-fetch. @throws ReplyError */
   joinGroup(client: ClientApi, text: string): void;
   allowFetch(client: ClientApi, text: string): void;
+  /** REPLCONF group-watch and group-forward, which take the connection over and reply later. @throws ReplyError */
+  addWatcher(client: ClientApi, text: string): void;
+  addForwarded(client: ClientApi, text: string): void;
   /** Called after a CONFIG REWRITE. */
   configRewritten(): void;
   /** DEBUG CHANGE-REPL-ID: generates a new replication ID. */

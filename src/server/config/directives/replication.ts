@@ -1,6 +1,6 @@
 /** Replication directives: the master's address, full and partial sync, and the behavior of replicas. */
 import { INT_MAX, LONG_MAX } from '../c-numbers.js';
-import { groupSeat } from '../types/group.js';
+import { groupMembers, groupSeat } from '../types/group.js';
 import { masterAddress } from '../types/list.js';
 import {
   integer,
@@ -145,12 +145,31 @@ export const replicationDirectives = {
       'The maximum seconds since its last acknowledgment for a replica to count toward ' +
       'min-replicas-to-write.',
   }),
+  'synchronous-members': groupMembers({
+    about:
+      'Makes the server one of three members that elect their master, which replies only after another member ' +
+      'has the data. The arguments are the three addresses, as HOST or HOST:PORT, and are the same on ' +
+      "each member. The port defaults to this server's. A member's defaults are appendonly yes, appendfsync " +
+      'always and aof-timestamp-enabled yes, and with a tls-port also tls-replication yes. It logs in to ' +
+      'the others with masterauth, or else with requirepass.',
+    denyWhileLoading: true,
+    appliesLast: true,
+  }),
+  'synchronous-port': integer(PORT, 0, {
+    about:
+      'The port that leads to the master from any member. It has TLS if the server has a tls-port. With ' +
+      'synchronous-members, the default is 1000 above tls-port, or else above port. Without, it leads to ' +
+      'this server. 0 turns it off.',
+  }),
+  'synchronous-failover-timeout': integer({ min: 100, max: INT_MAX }, 2000, {
+    unit: 'milliseconds',
+    about: 'Milliseconds that the members in synchronous-members wait for a silent master.',
+  }),
   'synchronous-group': groupSeat({
     about:
-      'Makes the server a member of a group whose master replies only after another member has the ' +
-      "data. The arguments are the group's name, this member's seat, and the number of members, " +
-      "which is 3 or 2. A member's defaults are appendonly yes, appendfsync always and " +
-      'aof-timestamp-enabled yes.',
+      'Makes the server a member of a synchronous group whose master is chosen by Sentinels or by hand. ' +
+      "The arguments are the group's name, this member's seat, and the number of members, which is 3 or 2. " +
+      'With synchronous-members, it is optional, and replaces the name mymaster and the seat that the list gives.',
     denyWhileLoading: true,
     appliesLast: true,
   }),
