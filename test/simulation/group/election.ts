@@ -314,7 +314,10 @@ class Run {
   }
 
   private get reasons(): string {
-    const reasonOf = ({ election, member }: Machine) => member?.waitReason ?? election?.waitReason;
+    const reasonOf = ({ election, isIntact, member }: Machine) =>
+      member?.waitReason ??
+      election?.waitReason ??
+      `${election?.report.condition}, intact: ${isIntact}, in service: ${election?.isInService}`;
     return this.members.map((each) => `${each.host.name}: ${reasonOf(each)}`).join('\n');
   }
 }

@@ -155,13 +155,13 @@ export class Operator {
     machine.isDoomed = true;
     const { life } = machine.host;
     const refusal = await this.send(machine, isHasty ? ['SHUTDOWN', 'NOW'] : ['SHUTDOWN']);
-    // A server that was asleep may not have got the command.
     const { host, server } = machine;
-    const isIdle = () =>
-      host.busyUntilUs + PATIENCE_MS * 1000 < host.world.nowUs &&
-      !server.lifecycle.isShutdownPending;
-    if (refusal === undefined)
-      await this.script.until(() => host.life !== life || isIdle(), 60_000);
+    const hasEnded = () => host.life !== life;
+    if (refusal === undefined) {
+      // A server that was asleep may not have got the command.
+      await this.script.until(hasEnded, (host.busyUntilUs - host.world.nowUs) / 1000 + PATIENCE_MS);
+      await this.script.until(() => hasEnded() || !server.lifecycle.isShutdownPending, 60_000);
+    }
     machine.isDoomed = false;
   }
 }
