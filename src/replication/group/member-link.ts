@@ -34,8 +34,12 @@ export class MemberLink implements Link, BlockReason {
     const { client, clock, replicas } = this;
     if (clock.monotonicNow() - client.lastInteractionMs < SILENT_MS) return true;
     // A member sends nothing while it receives a snapshot.
-    const replica = replicas.find(client);
-    return replica !== undefined && replica.state !== 'online' && replica.makesProgress;
+    return this.isInFullSync && replicas.find(client)!.makesProgress;
+  }
+
+  /** Whether it waits for a snapshot, or receives one. Then only `repl-timeout` ends its connection. */
+  get isInFullSync(): boolean {
+    return (this.replicas.find(this.client)?.state ?? 'online') !== 'online';
   }
 
   get isAsking(): boolean {

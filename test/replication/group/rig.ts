@@ -58,8 +58,8 @@ export class Machine extends WholeServer {
     return infoField(this.info, name);
   }
 
-  connect(): Connection {
-    return new Connection(this.network.connect(this.client, this.host.name, SERVER_PORT, () => {}));
+  connect(port = SERVER_PORT): Connection {
+    return new Connection(this.network.connect(this.client, this.host.name, port, () => {}));
   }
 
   /** A new connection that has got the replies to these lines, and forgotten them. */
@@ -70,8 +70,12 @@ export class Machine extends WholeServer {
   }
 
   /** @returns the last reply */
-  async ask(...lines: string[]): Promise<string | undefined> {
-    const { replies, stream } = await this.answered(lines);
+  ask(...lines: string[]): Promise<string | undefined> {
+    return this.askOn(SERVER_PORT, ...lines);
+  }
+
+  async askOn(port: number, ...lines: string[]): Promise<string | undefined> {
+    const { replies, stream } = await this.answered(lines, port);
     stream.destroy();
     return replies[lines.length - 1];
   }
@@ -97,16 +101,24 @@ export class Machine extends WholeServer {
     for (const path of this.disk.paths()) this.disk.delete(path);
   }
 
-  private async answered(lines: string[]): Promise<Connection> {
-    const connection = this.connect().send(...lines);
+  async answered(lines: string[], port = SERVER_PORT): Promise<Connection> {
+    const connection = this.connect(port).send(...lines);
     await this.until(() => connection.replies.length >= lines.length || connection.isClosed);
     return connection;
   }
 }
 
 /** Starts a server for each value of `synchronous-group`. The first is the master of the others. */
-export async function servers(seats: string[], directives: DirectiveOptions = {}) {
-  const { hosts, network, pass, world } = simulation(seats.length);
+export function servers(seats: string[], directives: DirectiveOptions = {}) {
+  return machines(
+    seats.map((seat) => ({ 'synchronous-group': seat, ...directives })),
+    true,
+  );
+}
+
+/** Starts a server with each of these configurations. */
+export async function machines(configs: DirectiveOptions[], followFirst = false) {
+  const { hosts, network, pass, world } = simulation(configs.length);
   const client = world.hosts.at(-1)!;
   client.isUp = true;
   async function until(isMet: () => unknown): Promise<void> {
@@ -123,10 +135,9 @@ export async function servers(seats: string[], directives: DirectiveOptions = {}
     const own = {
       'enable-debug-command': 'yes',
       'replica-announce-port': SERVER_PORT,
-      'synchronous-group': seats[i],
     } as const;
-    const machine = new Machine(network, host, { ...own, ...directives }, client, until);
-    if (i > 0) machine.master = hosts[0];
+    const machine = new Machine(network, host, { ...own, ...configs[i] }, client, until);
+    if (i > 0 && followFirst) machine.master = hosts[0];
     machine.start();
     return machine;
   });
@@ -149,4 +160,33 @@ export async function group(size: 2 | 3, directives: DirectiveOptions = {}) {
   expect(await rig.master.ask('SET k v')).toBe('+OK');
   await rig.pass(0.01);
   return rig;
+}
+
+export const MEMBERS = { 'synchronous-members': '10.0.0.1 10.0.0.2 10.0.0.3' } as const;
+
+/** Three members that have elected the first, with the key `k` on all. */
+export async function elected(directives: DirectiveOptions = {}) {
+  const rig = await machines([1, 2, 3].map(() => ({ ...MEMBERS, ...directives })));
+  await rig.master.shows('group_acknowledging_members', '2');
+  const login = directives.requirepass ? [`AUTH ${directives.requirepass}`] : [];
+  expect(await rig.master.ask(...login, 'SET k v')).toBe('+OK');
+  await rig.pass(0.2);
+  const { all, network } = rig;
+  const pathsOf = ({ host }: Machine, others: Machine[]) =>
+    others.flatMap((other) => [network.path(host, other.host), network.path(other.host, host)]);
+  return {
+    ...rig,
+    /** @returns a function that heals the partition */
+    cut(one: Machine, others = all.filter((other) => other !== one)) {
+      const paths = pathsOf(one, others);
+      for (const path of paths) path.isCut = true;
+      return () => paths.forEach((path) => void path.heal());
+    },
+    /** The simulated time that `task` takes, in ms. */
+    async time(task: () => Promise<unknown>) {
+      const beganUs = network.world.nowUs;
+      await task();
+      return (network.world.nowUs - beganUs) / 1000;
+    },
+  };
 }

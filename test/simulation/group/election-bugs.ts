@@ -37,10 +37,9 @@ export const electionBugs: Readonly<Record<string, Bug<Machine>>> = {
   ),
   reportNeverLapses: inElection(({ roster }) => {
     for (const server of roster.servers) {
-      around(server, 'tick', (tick) => {
-        if (server['transport']) server['activeMs'] = server['lapseMs'] = Number.MAX_VALUE;
-        tick();
-      });
+      around(server, 'tick', (tick) =>
+        server['transport'] ? server['transport'].writeOwned(Buffer.from('\n')) : tick(),
+      );
     }
   }),
   /** A master whose fsync hangs is as good as any. */

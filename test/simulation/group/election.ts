@@ -33,6 +33,8 @@ const HARMS: readonly (readonly [readonly FaultKind[], 1 | 2])[] = [
   [['cut'], 2],
   [['half'], 2],
   [['refuse', 'stop'], 2],
+  [['refuse', 'blackout'], 2],
+  [['refuse', 'blackout'], 1],
   [['refuse', 'restart'], 2],
 ];
 const LENGTH_MS = 6000;
@@ -204,14 +206,18 @@ class Run {
   /** D7. */
   private async checkPair(third: Machine, extraMs: number): Promise<void> {
     const { checks, draws, faults, members, operator, script, timeoutMs, world } = this;
-    const [kinds, count] = draws.pick(HARMS);
+    const [kinds, count] = draws.pick(
+      HARMS.filter(
+        ([all]) => !all.includes('blackout') || members.every(({ isMarked }) => isMarked),
+      ),
+    );
     const wasMaster = third === this.master;
     const lasting = { a: third.host.index, atMs: 0, size: draws.fraction() };
     for (const kind of kinds) {
-      const isRestart = kind === 'stop' || kind === 'restart';
+      const isRestart = kind === 'stop' || kind === 'restart' || kind === 'blackout';
       const targets = draws.shuffled(operator.others(third)).slice(0, isRestart ? 1 : count);
       // A sleep cannot be ended early.
-      const forMs = kind === 'restart' ? 1 : kind === 'sleep' ? timeoutMs + 1200 + extraMs : 60_000;
+      const forMs = isRestart ? 1 : kind === 'sleep' ? timeoutMs + 1200 + extraMs : 60_000;
       faults.schedule(
         targets.map(({ host }) => ({ ...lasting, kind, forMs, b: host.index })),
         world.nowUs,

@@ -16,7 +16,8 @@ export function plainReport(parts: ElectionParts, member: Member | undefined): M
   const { config, keyspace, persistence, runId } = parts;
   const { asMaster, group, own } = member ?? {};
   const isLoading = member?.isRunning === false || persistence.dataLoading.isActive;
-  const joined = asMaster?.rules.seats.filter(({ link }) => link.isAlive) ?? [];
+  const joined =
+    asMaster?.rules.seats.filter(({ link }) => link.isAlive || link.isInFullSync) ?? [];
   return {
     runId,
     mode: member === undefined ? 'single' : 'member',
