@@ -70,7 +70,7 @@ export interface ElectionParts extends MemberParts {
   readonly pubsub: Pubsub;
   acceptPolicy(): AcceptPolicy;
   network(): Pick<Network, 'shutGroupPort'>;
-  scripts(): { readonly busyError: string | undefined };
+  scripts(): { readonly isAnswering: boolean };
   isStopping(): boolean;
   /** In [0, 1). */
   random(): number;

@@ -190,7 +190,7 @@ export class Election implements ShutdownGroup {
     const { nowMs } = this.time;
     const master = heard.find(({ seat }) => seat === this.followed);
     const isFetching = link.state === 'sync' || link.state === 'connected';
-    if (scripts().busyError === undefined) lastMs.notBusy = nowMs;
+    if (!scripts().isAnswering) lastMs.notBusy = nowMs;
     if (asMaster?.rules.term !== 0 || isFetching) lastMs.progressed = nowMs;
     if (master?.mode === 'single' || master?.joined.includes(group.seat) !== false)
       lastMs.linked = nowMs;
