@@ -4,19 +4,29 @@
  * 1. A group with its defaults, which fsyncs before it acknowledges. Beside it are Redis with `appendfsync
  *    always` and `WAITAOF 1 1 0` after each SET, and etcd if the variable ETCD names that program.
  * 2. A group with `appendonly no`, beside respd without a group, and Redis with and without `WAIT 1 0`.
- * 3. The writes and the time that faults cost (lib/fault-table.mjs).
+ * 3. A group that elects its master, through another member's `synchronous-port` and directly.
+ * 4. The time without service when such a group loses its master (lib/outage-table.mjs).
+ * 5. The writes and the time that faults cost under Sentinel (lib/fault-table.mjs).
  *
  * Each master has two replicas. All servers and the clients share this machine and its disk, so the
- * throughput includes the replicas' work. ROWS is a pattern for "TABLE: ROW", and for "faults".
+ * throughput includes the replicas' work. ROWS is a pattern for "TABLE: ROW", and for "outages" and "faults".
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { driveEtcd, etcdVersion, startEtcd } from './lib/etcd.mjs';
 import { faultRows, measureFaults } from './lib/fault-table.mjs';
 import { GOALS } from './lib/goals.mjs';
+import { compareOutages } from './lib/outage-table.mjs';
+import { NO_NAMESPACE } from './lib/partition-tests.mjs';
 import { cpuTimeNs } from './lib/process-stats.mjs';
 import { machine, machineLine, marked, median, misses, table, thousands } from './lib/report.mjs';
-import { redisCommand, redisVersion, respdCommand, startServer } from './lib/servers.mjs';
+import {
+  freePorts,
+  redisCommand,
+  redisVersion,
+  respdCommand,
+  startServer,
+} from './lib/servers.mjs';
 import { ask, drive, encode, Template } from './lib/wire.mjs';
 
 /** Every server has written the keys that are read. */
@@ -38,6 +48,7 @@ const POLL_MS = 50;
  * @property {string} title
  * @property {(servers: Servers) => Promise<Master[]>} start
  * @property {(row: Row) => number} roundMs
+ * @property {Row[]} [rows] the default is all
  */
 
 /** @type {Row[]} The goals are about the first. */
@@ -84,6 +95,17 @@ const IN_MEMORY = {
   roundMs: () => 1000,
 };
 
+/** @type {Setup} The CPU time is that of the member to which the clients connect. */
+const FORWARDED = {
+  title: 'through a member',
+  rows: [ROWS[0], ROWS[3]],
+  async start(servers) {
+    const [master, other] = await startMembers(servers);
+    return [respMaster('forwarded', other), respMaster('direct', master)];
+  },
+  roundMs: () => 1000,
+};
+
 /** @param {{ rounds: number, seed: number }} options */
 export async function benchGroup({ rounds, seed }) {
   const about = machine();
@@ -95,9 +117,12 @@ export async function benchGroup({ rounds, seed }) {
   const inMemory = await compare(IN_MEMORY, wanted, rounds);
   const sets = inMemory[ROWS[0].name];
   const broken = sets ? reportCpu(sets) : [];
+  const forwarded = await compare(FORWARDED, wanted, rounds);
+  reportForwarding(forwarded);
+  const outages = wanted.test('outages') ? await compareOutages(rounds) : undefined;
   const costs = sets && durableSets && [sets[2], sets[3], durableSets[0]];
   const faults = wanted.test('faults') ? await compareUnderFaults(seed, costs) : undefined;
-  return { name: 'group', machine: about, durable, inMemory, faults, broken };
+  return { name: 'group', machine: about, durable, inMemory, forwarded, outages, faults, broken };
 }
 
 /** This goal depends on the disk, so a miss is only printed. @param {Figures[]} figures */
@@ -108,6 +133,19 @@ function reportThroughput([group, ...peers]) {
     return `${ratio.toFixed(2)}${ratio < goal ? ' !' : ''} times those of ${name}`;
   });
   console.log(`\nSETs a second with 50 connections (the goal is ${goal}): ${ratios.join('; ')}.`);
+}
+
+/**
+ * This goal depends on the number of cores, so a miss is only printed.
+ * @param {Partial<Record<string, Figures[]>>} rows
+ */
+function reportForwarding(rows) {
+  const goal = GOALS.group.minOfDirect;
+  for (const [name, [forwarded, direct] = []] of Object.entries(rows)) {
+    const ratio = forwarded.perSecond / direct.perSecond;
+    const figure = `${ratio.toFixed(2)}${ratio < goal ? ' !' : ''}`;
+    console.log(`\n${name}: ${figure} of the direct throughput (the goal is ${goal}).`);
+  }
 }
 
 /** @param {Figures[]} figures @returns {string[]} the goals that are missed */
@@ -129,8 +167,8 @@ function reportCpu(figures) {
  * @param {Setup} setup @param {RegExp} wanted @param {number} rounds
  * @returns {Promise<Partial<Record<string, Figures[]>>>} by row
  */
-async function compare({ roundMs, start, title }, wanted, rounds) {
-  const rows = ROWS.filter(({ name }) => wanted.test(`${title}: ${name}`));
+async function compare({ roundMs, rows: all = ROWS, start, title }, wanted, rounds) {
+  const rows = all.filter(({ name }) => wanted.test(`${title}: ${name}`));
   if (rows.length === 0) return {};
   /** @type {Record<string, Figures[]>} */
   const results = {};
@@ -164,7 +202,7 @@ async function compareUnderFaults(seed, costs) {
   console.log(`\nWrites lost and time without service, under Sentinel, with seed ${seed}:\n`);
   const faults = await measureFaults(seed);
   if (!faults) {
-    console.log('Not measured. It needs `unshare --user --net`, and `ip` and `nft` in PATH.');
+    console.log(NO_NAMESPACE);
     return undefined;
   }
   const rows = faultRows(faults);
@@ -193,6 +231,30 @@ async function startThree(servers, command) {
   const online = async () => (await ask(master.port, ['INFO', 'replication'])).match(/=online/g);
   while ((await online())?.length !== 2) await sleep(POLL_MS);
   return master;
+}
+
+/**
+ * Starts three members that elect their master, and waits until two acknowledge.
+ * @param {Servers} servers receives them
+ * @returns {Promise<{ pid: number, port: number }[]>} with their `synchronous-port`, the master first
+ */
+async function startMembers(servers) {
+  const ports = await freePorts(6);
+  const list = ['--synchronous-members', ...ports.slice(3).map((port) => `127.0.0.1:${port}`)];
+  const members = [];
+  for (const [i, port] of ports.slice(0, 3).entries()) {
+    const command = [...respdCommand(), ...list, '--synchronous-port', `${port}`];
+    const server = await startServer('member', command, { port: ports[i + 3] });
+    servers.push(server);
+    members.push({ pid: server.pid, port, ownPort: server.port });
+  }
+  for (; ; await sleep(POLL_MS)) {
+    for (const master of members) {
+      const info = await ask(master.ownPort, ['INFO', 'replication']);
+      if (info.includes('group_acknowledging_members:2'))
+        return [master, ...members.filter((one) => one !== master)];
+    }
+  }
 }
 
 /**

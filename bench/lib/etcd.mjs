@@ -6,10 +6,21 @@ import { connect } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freePort } from './servers.mjs';
+import { freePorts } from './servers.mjs';
 
 const START_TIMEOUT_MS = 30_000;
 const POLL_MS = 100;
+/** etcd takes its options from variables too. */
+export const ETCD_ENV = { PATH: process.env.PATH };
+
+/** @param {number} i its place among `peers` @param {string} url for clients @param {string[]} peers */
+export function etcdArguments(i, url, peers) {
+  return [
+    ...['--name', `m${i}`, '--initial-cluster', `${peers.map((peer, n) => `m${n}=${peer}`)}`],
+    ...['--listen-client-urls', url, '--advertise-client-urls', url],
+    ...['--listen-peer-urls', peers[i], '--initial-advertise-peer-urls', peers[i]],
+  ];
+}
 
 /** @param {string} program */
 export function etcdVersion(program) {
@@ -25,20 +36,11 @@ export function etcdVersion(program) {
  */
 export async function startEtcd(program, servers) {
   const dir = mkdtempSync(join(tmpdir(), 'respd-bench-'));
-  /** @type {Set<string>} */
-  const free = new Set();
-  while (free.size < 6) free.add(`http://127.0.0.1:${await freePort()}`);
-  const urls = [...free];
+  const urls = (await freePorts(6)).map((port) => `http://127.0.0.1:${port}`);
   const peers = urls.splice(3);
-  const children = urls.map((url, i) => {
-    const args = [
-      ...['--name', `m${i}`, '--initial-cluster', `${peers.map((peer, n) => `m${n}=${peer}`)}`],
-      ...['--listen-client-urls', url, '--advertise-client-urls', url],
-      ...['--listen-peer-urls', peers[i], '--initial-advertise-peer-urls', peers[i]],
-    ];
-    // etcd takes its options from variables too.
-    return spawn(program, args, { cwd: dir, env: { PATH: process.env.PATH }, stdio: 'ignore' });
-  });
+  const children = urls.map((url, i) =>
+    spawn(program, etcdArguments(i, url, peers), { cwd: dir, env: ETCD_ENV, stdio: 'ignore' }),
+  );
   const stop = () => {
     process.off('exit', stop);
     for (const child of children) child.kill('SIGKILL');

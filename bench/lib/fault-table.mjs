@@ -1,16 +1,10 @@
 /**
  * What faults do to Redis, to Redis with `WAIT 1`, and to a synchronous group, each under its own Sentinels.
- * The measurement is two tests of test/partitions/failover.long.ts, which this runs as a child process.
+ * The measurement is two tests of test/partitions/failover.long.ts.
  */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { readFileSync, rmSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { runPartitionTests } from './partition-tests.mjs';
 import { median, thousands } from './report.mjs';
-import { redisCommand } from './servers.mjs';
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const REPORT = `${ROOT}build/group-faults.json`;
 const GROUP = 'a group under the Sentinels of respd';
 const REDIS = 'Redis 8.8 under its own Sentinels';
 /** Redis has no coordinated failover. */
@@ -23,7 +17,6 @@ const SHARED_FAULTS = '^(?!coordinated)';
  * @property {number} lost
  * @property {number} gapMs the longest time between two acknowledged writes
  */
-/** @typedef {{ fullName: string, failureMessages: string[], meta: { outcomes?: Outcome[] } }} Test */
 
 /**
  * @param {number} seed
@@ -31,25 +24,12 @@ const SHARED_FAULTS = '^(?!coordinated)';
  *   undefined if the tests were skipped, for lack of a network namespace
  */
 export async function measureFaults(seed) {
-  const args = [
-    ...['node_modules/vitest/vitest.mjs', 'run', '--config', 'vitest.long.config.ts'],
-    ...['test/partitions/failover', '-t', `${GROUP}|${REDIS}`],
-    ...['--reporter=json', `--outputFile=${REPORT}`],
-  ];
-  const env = {
-    ...process.env,
-    SENTINEL_SEED: `${seed}`,
-    SENTINEL_FAULTS: SHARED_FAULTS,
-    REDIS_8_SERVER: redisCommand()[0],
-  };
-  rmSync(REPORT, { force: true });
-  const child = spawn(process.execPath, args, { cwd: ROOT, env, stdio: ['ignore', 'ignore', 2] });
-  await once(child, 'close');
-  const [file] = JSON.parse(readFileSync(REPORT, 'utf8')).testResults;
-  /** @type {Test[]} */
-  const tests = file.assertionResults;
-  const failure = file.message || tests.flatMap(({ failureMessages }) => failureMessages)[0];
-  if (failure) throw new Error(`${failure}\nThe servers' logs are in build/partitions.`);
+  const env = { SENTINEL_SEED: `${seed}`, SENTINEL_FAULTS: SHARED_FAULTS };
+  /** @type {{ fullName: string, meta: { outcomes?: Outcome[] } }[]} */
+  const tests = await runPartitionTests(
+    ['test/partitions/failover', '-t', `${GROUP}|${REDIS}`],
+    env,
+  );
   /** @param {string} title @param {string} name */
   const of = (title, name) => {
     const outcomes = tests.find(({ fullName }) => fullName.includes(title))?.meta.outcomes ?? [];

@@ -26,8 +26,11 @@ export const GOALS = {
   /**
    * With `appendonly no`, a group's CPU time per SET relative to respd without a group, and to Redis with
    * WAIT 1. Then a lower bound: a durable group's SETs a second, relative to Redis with WAITAOF and to etcd.
+   * Another: the throughput through another member, relative to that of the master's own clients.
    */
-  group: { ofPlain: 1.25, ofWait: 1, minOfPeers: 2 },
+  group: { ofPlain: 1.25, ofWait: 1, minOfPeers: 2, minOfDirect: 0.5 },
+  /** The time without service through a surviving member, in ms. That of a cut is beyond the timeout. */
+  outageMs: { kill: 500, cut: 500, SIGTERM: 200 },
   /** CPU time to add, process and complete a BullMQ job. */
   jobRatio: 1,
   /** The peak RSS of a server's first 30,000 jobs, and the CPU time of the last 10,000 of them. */

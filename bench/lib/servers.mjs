@@ -76,6 +76,14 @@ export function freePort() {
   });
 }
 
+/** @param {number} count @returns {Promise<number[]>} different ones */
+export async function freePorts(count) {
+  /** @type {Set<number>} */
+  const ports = new Set();
+  while (ports.size < count) ports.add(await freePort());
+  return [...ports];
+}
+
 /** Cleanup functions to run at exit. Each removes itself once it has run. */
 /** @type {Set<() => void>} */
 const cleanups = new Set();
@@ -95,11 +103,11 @@ export function cleanUpAtEnd() {
 /**
  * @param {string} name for the reports
  * @param {string[]} command
- * @param {import('node:child_process').SpawnOptions} [options]
+ * @param {import('node:child_process').SpawnOptions & { port?: number }} [options]
  * @returns {Promise<BenchServer>}
  */
-export async function startServer(name, command, options = {}) {
-  const port = await freePort();
+export async function startServer(name, command, { port: given, ...options } = {}) {
+  const port = given ?? (await freePort());
   const dir = mkdtempSync(join(tmpdir(), 'respd-bench-'));
   const args = [...command.slice(1), '--port', String(port), '--save', ''];
   const stdio = /** @type {const} */ (['ignore', 'pipe', 'pipe']);

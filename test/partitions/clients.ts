@@ -2,11 +2,7 @@
  * Clients that run every workload from two machines in the private network, and record the histories.
  * Each client looks for a master with ROLE, and stays there until an operation fails.
  */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import type { Random } from '../differential/random.js';
 import { History } from '../linearizability/history.js';
 import { type Command, pipelineOf, saysMaster } from '../linearizability/operation.js';
@@ -20,6 +16,7 @@ import { until } from '../support/wait.js';
 import { type Host, PORT } from './host.js';
 import type { Hosts } from './network.js';
 import type { Rig } from './rig.js';
+import { openRoutes } from './routes.js';
 
 export const CLIENT_MACHINES: Hosts = [{ ip: '127.0.2.1' }, { ip: '127.0.2.2' }];
 
@@ -28,7 +25,6 @@ const REPLY_TIMEOUTS_MS = [300, 1500];
 const ROLE_TIMEOUT_MS = 200;
 const FINAL_TIMEOUT_MS = 10_000;
 const MAX_PAUSE_MS = 80;
-const RELAY = fileURLToPath(new URL('relay.mjs', import.meta.url));
 
 /** In ms, rounded to a µs. */
 const now = (): number => Math.round(performance.now() * 1000) / 1000;
@@ -51,22 +47,13 @@ export class Clients {
   private isClosed = false;
 
   static async start(opened: Opened, rig: Rig, seed: number): Promise<Clients> {
-    const dir = opened.folder();
-    const routes = CLIENT_MACHINES.map(({ ip: localAddress }) =>
-      rig.hosts.map(({ ip: host }) => {
-        return { path: join(dir, `${localAddress}-${host}`), localAddress, host, port: PORT };
-      }),
-    );
-    const [program, ...args] = [...rig.network.enter, process.execPath, RELAY];
-    const relay = spawn(program, [...args, JSON.stringify(routes.flat())]);
-    opened.keep({ close: () => relay.stdin.end() });
-    await once(relay.stdout, 'data');
+    const pathOf = await openRoutes(opened, rig, CLIENT_MACHINES, [PORT]);
     const clients = opened.keep(new Clients());
     for (const history of clients.histories) {
-      for (const own of routes) {
-        const paths = own.map(({ path }) => path);
+      for (const machine of CLIENT_MACHINES) {
+        const paths = rig.hosts.map((host) => pathOf(machine, host, PORT));
         for (const timeoutMs of REPLY_TIMEOUTS_MS) {
-          const name = `client ${clients.loops.length} on ${own[0].localAddress}`;
+          const name = `client ${clients.loops.length} on ${machine.ip}`;
           clients.loops.push(clients.loop(history, name, new Draws(seed, name), paths, timeoutMs));
         }
       }

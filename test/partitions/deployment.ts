@@ -1,26 +1,36 @@
 /**
- * Three machines, each with a data server and a Sentinel, and the applications that use them. The
- * settings are those of docs/synchronous-groups.md. At the end of the test, the faults and all servers'
- * logs are saved in build/partitions.
+ * Three machines, each with a data server and a Sentinel or with a member that elects, and the
+ * applications that use them. The settings are those of docs/synchronous-groups.md. At the end of the
+ * test, the faults and all servers' logs are saved in build/partitions.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TestContext } from 'vitest';
+import type { Certificates } from '../support/certificates.js';
 import { infoField, infoNumber } from '../support/info.js';
 import type { Opened } from '../support/opened.js';
 import { type Successor, successorProgram } from '../support/redis-8-valkey.js';
 import { until } from '../support/wait.js';
-import { Applications } from './applications.js';
+import { type Access, Applications } from './applications.js';
 import { type Host, PORT } from './host.js';
 import { Rig, SERVER_LINES } from './rig.js';
 
 const LOGS = new URL('../../build/partitions/', import.meta.url);
 const POLL_MS = 400;
-const SHORT_DOWN_AFTER_MS = 2000;
+/** It equals the default of `synchronous-failover-timeout`. */
+export const SHORT_DOWN_AFTER_MS = 2000;
+export const PASSWORD = 'of-the-group';
+const APPLICATION_USER = { username: 'app', password: 'of-the-app' };
 
 export interface Setup {
   readonly title: string;
   readonly isGroup: boolean;
+  /** Whether the members elect their master, with the default timeouts and a password. */
+  readonly elects?: boolean;
+  /** Such members then have TLS, and the applications log in as a user who is no administrator. */
+  readonly certificates?: Certificates;
+  /** Further directives of such members. */
+  readonly lines?: readonly string[];
   /** The default is respd. */
   readonly servers?: Successor;
   readonly sentinels?: Successor;
@@ -32,7 +42,17 @@ export interface Setup {
 
 export interface Machine {
   readonly server: Host;
+  /** A member that elects is its own. */
   readonly sentinel: Host;
+}
+
+function tlsLines({ path }: Certificates): string[] {
+  return [
+    `tls-cert-file ${path('server.crt')}`,
+    `tls-key-file ${path('server.key')}`,
+    `tls-ca-cert-file ${path('ca.crt')}`,
+    'tls-auth-clients optional',
+  ];
 }
 
 // Each server process listens for this one's exit.
@@ -43,6 +63,8 @@ const programOf = (peer?: Successor) => peer && [successorProgram(peer)];
 export class Deployment {
   readonly machines: Machine[] = [];
   readonly downAfterMs: number;
+  /** The master's name for Sentinel clients. */
+  readonly name: string;
   applications!: Applications;
   private readonly events: string[] = [];
 
@@ -51,22 +73,31 @@ export class Deployment {
     readonly setup: Setup,
   ) {
     this.downAfterMs = setup.downAfterMs ?? SHORT_DOWN_AFTER_MS;
+    this.name = setup.elects ? 'mymaster' : 'm';
   }
 
   static async start(opened: Opened, context: TestContext, setup: Setup): Promise<Deployment> {
     const deployment = new Deployment(await Rig.open(opened, [], context.onTestFailed), setup);
-    const { rig } = deployment;
     context.onTestFinished(() => deployment.saveLogs());
     context.onTestFailed(() => console.log(deployment.events.join('\n')));
-    for (const seat of [1, 2, 3]) deployment.addMachine(seat);
-    for (const server of rig.servers) await server.start();
-    // Sentinels that miss a replica in their first INFO would find it only 10 s later.
-    await rig.servers[0].until('INFO replication', /(state=online.*){2}/s);
-    for (const sentinel of deployment.sentinels) await sentinel.start();
+    await (setup.elects ? deployment.startMembers() : deployment.startUnderSentinels());
     await deployment.settle();
-    deployment.applications = new Applications(opened, rig, setup.clients);
+    deployment.applications = new Applications(
+      opened,
+      deployment.rig.network,
+      deployment.access,
+      setup.clients,
+    );
     await deployment.applications.served();
     return deployment;
+  }
+
+  get access(): Access {
+    const { certificates, elects } = this.setup;
+    const login = certificates ? APPLICATION_USER : elects && { password: PASSWORD };
+    const servers = this.machines.map(({ server }) => server);
+    const { name, sentinels } = this;
+    return { name, sentinels, servers, ...login, caFile: certificates?.path('ca.crt') };
   }
 
   get sentinels(): Host[] {
@@ -93,8 +124,9 @@ export class Deployment {
 
   /** The machine whose server at least two Sentinels name. */
   async master(): Promise<Machine | undefined> {
-    const request = 'SENTINEL GET-MASTER-ADDR-BY-NAME m';
-    const named = await Promise.all(this.sentinels.map((sentinel) => sentinel.text(request)));
+    const request = `SENTINEL GET-MASTER-ADDR-BY-NAME ${this.name}`;
+    const awake = this.sentinels.filter(({ isFrozen }) => !isFrozen);
+    const named = await Promise.all(awake.map((sentinel) => sentinel.text(request).catch(String)));
     const votes = ({ ip }: Host) => named.filter((address) => address === `${ip} ${PORT}`).length;
     return this.machines.find(({ server }) => votes(server) >= 2);
   }
@@ -106,8 +138,13 @@ export class Deployment {
       intervalMs: POLL_MS,
       describe: () => `a member to replace ${victim.server.ip}`,
     });
-    await this.applications.servedDuringFault();
+    await this.servedWithout(victim);
     this.note('service has returned');
+  }
+
+  servedWithout({ server }: Machine): Promise<void> {
+    const { applications, setup } = this;
+    return setup.elects ? applications.servedWithout(server) : applications.servedDuringFault();
   }
 
   /** Waits until the deployment is ready for another fault. @returns the master */
@@ -121,6 +158,25 @@ export class Deployment {
     };
     await until(isSettled, { intervalMs: POLL_MS, describe: () => `a full recovery: ${flaw}` });
     return master!;
+  }
+
+  private async startMembers(): Promise<void> {
+    const { certificates, lines = [] } = this.setup;
+    const { password, username } = APPLICATION_USER;
+    const user = `user ${username} on >${password} ~* &* +@all -@admin`;
+    const secured = certificates ? [...tlsLines(certificates), user] : [];
+    const members = this.rig.addMembers([`requirepass ${PASSWORD}`, ...secured, ...lines]);
+    for (const server of members) this.machines.push({ server, sentinel: server });
+    await Promise.all(members.map((server) => server.start()));
+  }
+
+  private async startUnderSentinels(): Promise<void> {
+    const { rig } = this;
+    for (const seat of [1, 2, 3]) this.addMachine(seat);
+    for (const server of rig.servers) await server.start();
+    // Sentinels that miss a replica in their first INFO would find it only 10 s later.
+    await rig.servers[0].until('INFO replication', /(state=online.*){2}/s);
+    for (const sentinel of this.sentinels) await sentinel.start();
   }
 
   private addMachine(seat: number): void {
@@ -139,6 +195,7 @@ export class Deployment {
   }
 
   private async flaw(master: Host): Promise<string | undefined> {
+    const { name } = this;
     const replicas = this.rig.servers.filter((server) => server !== master);
     const healthy = (flag: string, count: number) => new RegExp(`( flags ${flag} .*){${count}}`);
     const wanted: [Host, string, RegExp][] = replicas.map((replica) => [
@@ -148,9 +205,9 @@ export class Deployment {
     ]);
     for (const sentinel of this.sentinels) {
       wanted.push(
-        [sentinel, 'SENTINEL MASTER m', new RegExp(` ip ${master.ip} .* flags master `)],
-        [sentinel, 'SENTINEL REPLICAS m', healthy('slave', replicas.length)],
-        [sentinel, 'SENTINEL SENTINELS m', healthy('sentinel', 2)],
+        [sentinel, `SENTINEL MASTER ${name}`, new RegExp(` ip ${master.ip} .* flags master `)],
+        [sentinel, `SENTINEL REPLICAS ${name}`, healthy('slave', replicas.length)],
+        [sentinel, `SENTINEL SENTINELS ${name}`, healthy('sentinel', 2)],
       );
     }
     for (const [host, request, pattern] of wanted) {

@@ -11,7 +11,7 @@ import { lacks } from '../support/requirements.js';
 import type { Write } from './applications.js';
 import { auditList } from './audits.js';
 import { Deployment, type Setup } from './deployment.js';
-import { FAULTS, inTurn, SEED } from './faults.js';
+import { faultsOf, inTurn, SEED } from './faults.js';
 import { PRIVATE_NETWORK } from './network.js';
 
 /** How much later than without a group service may return. */
@@ -80,7 +80,7 @@ function cell(outcome: Outcome | undefined): string {
 }
 
 function printTimes(): void {
-  const rows = FAULTS.map(({ name, stopsGroup }) => {
+  const rows = faultsOf({ elects: false }).map(({ name, stopsGroup }) => {
     const find = (setup: Setup) => outcomesOf.get(setup)?.find(({ fault }) => fault === name);
     const cells = PAIRS.flatMap((pair) => {
       const [group, plain] = [find(pair.group), find(pair.plain)];

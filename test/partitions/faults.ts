@@ -1,12 +1,13 @@
 /**
- * The faults of a deployment under Sentinel. Where service can return while a fault lasts, the fault
+ * The faults of a deployment. Where service can return while a fault lasts, the fault
  * ends only after it has. Kills, freezes and restarts hit a data server, and cuts hit its Sentinel too.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { expect } from 'vitest';
 import { Random } from '../differential/random.js';
 import { until } from '../support/wait.js';
 import { APPLICATION_MACHINE } from './applications.js';
-import type { Deployment, Machine } from './deployment.js';
+import type { Deployment, Machine, Setup } from './deployment.js';
 import { type Host, PORT } from './host.js';
 import { between, packets } from './network.js';
 
@@ -27,6 +28,8 @@ export interface Fault {
   readonly addsServer?: boolean;
   /** Whether Redis's Sentinels lack it. */
   readonly needsRespd?: boolean;
+  /** What it needs to choose the master. Most faults suit both. */
+  readonly only?: 'Sentinels' | 'election';
   readonly run: (deployment: Deployment, roles: Roles) => Promise<void>;
 }
 
@@ -34,7 +37,7 @@ type Run = (deployment: Deployment, victim: Machine) => Promise<void>;
 
 const LAG_MS = 500;
 const UNNOTICED_MS = 20_000;
-const hostsOf = ({ server, sentinel }: Machine): Host[] => [server, sentinel];
+const hostsOf = ({ server, sentinel }: Machine): Host[] => [...new Set([server, sentinel])];
 
 function kill(disk: 'kept' | 'lost'): Run {
   return async (deployment, victim) => {
@@ -45,16 +48,23 @@ function kill(disk: 'kept' | 'lost'): Run {
   };
 }
 
-/** The server must be back before a Sentinel misses it, however slowly it starts. */
+/** The server must be back before a Sentinel misses it, however slowly it starts. Members notice at once. */
 function restart(disk: 'kept' | 'lost'): Run {
   return async (deployment, { server }) => {
-    await deployment.setDownAfter(UNNOTICED_MS);
+    const { elects } = deployment.setup;
+    if (!elects) await deployment.setDownAfter(UNNOTICED_MS);
     await server.close();
     if (disk === 'lost') server.emptyDisk();
     await server.start();
     await deployment.settle();
-    await deployment.setDownAfter(deployment.downAfterMs);
+    if (!elects) await deployment.setDownAfter(deployment.downAfterMs);
   };
+}
+
+/** As a service manager does it. */
+export async function restartGently({ server }: Machine): Promise<void> {
+  expect(await server.process.kill('SIGTERM')).toEqual({ code: 0, signal: null });
+  await server.start();
 }
 
 function cut(matches: (own: Host[], others: Host[]) => string[]): Run {
@@ -66,7 +76,9 @@ function cut(matches: (own: Host[], others: Host[]) => string[]): Run {
   };
 }
 
+/** The kernel accepts a frozen server's connections, so no client would try the name's next address. */
 async function freeze(deployment: Deployment, victim: Machine): Promise<void> {
+  deployment.applications.resolve(victim.server, 'last');
   const resume = victim.server.freeze();
   await deployment.outlast(victim);
   resume();
@@ -98,6 +110,11 @@ async function prefer(deployment: Deployment, { server }: Machine): Promise<void
 /** A planned failover to one particular replica. */
 export async function handOver(deployment: Deployment, successor: Machine): Promise<void> {
   const master = await deployment.settle();
+  if (deployment.setup.elects) {
+    if (successor === master) return;
+    await master.server.until(`FAILOVER TO ${successor.server.ip} ${PORT}`, '+OK');
+    return deployment.outlast(master);
+  }
   await prefer(deployment, successor);
   await successor.sentinel.until('SENTINEL FAILOVER m', '+OK');
   await deployment.outlast(master);
@@ -158,9 +175,10 @@ function powerCut(masterReturns: 'with the others' | 'last'): Fault['run'] {
       await start(replica, other);
       const hasTried = ({ sentinel }: Machine) =>
         /\+promoted-slave|-failover-abort/.test(sentinel.process.output);
-      await until(() => [replica, other].some(hasTried), { intervalMs: 100 });
+      if (!deployment.setup.elects)
+        await until(() => [replica, other].some(hasTried), { intervalMs: 100 });
       // Two members need no third.
-      if (deployment.isGroupAware) await deployment.applications.servedDuringFault();
+      if (deployment.isGroupAware) await deployment.servedWithout(master);
       await start(master);
     } else await start(master, replica, other);
     await deployment.applications.served();
@@ -168,47 +186,72 @@ function powerCut(masterReturns: 'with the others' | 'last'): Fault['run'] {
   };
 }
 
-function planned(request: string): Fault['run'] {
+function planned(...options: string[]): Fault['run'] {
   return async (deployment, { master, replica }) => {
+    const request = ['SENTINEL FAILOVER', deployment.name, ...options].join(' ');
     await replica.sentinel.until(request, '+OK');
     await deployment.outlast(master);
   };
 }
 
+async function failOver(deployment: Deployment, { master }: Roles): Promise<void> {
+  await master.server.until('FAILOVER', '+OK');
+  await deployment.outlast(master);
+}
+
 const ALL = ['master', 'replica', 'other'] as const;
 
-export const FAULTS: readonly Fault[] = [
+const FAULTS: readonly Fault[] = [
   ...(['master', 'replica'] as const).flatMap((role) =>
     Object.entries({ ...KILLS, ...INTERRUPTIONS }).map(
       ([name, run]): Fault => ({
         name: `${role}: ${name}`,
         kills: name in KILLS ? [role] : [],
-        run: (deployment, roles) => run(deployment, roles[role]),
+        run(deployment, roles) {
+          deployment.applications.resolve(roles[role].server, 'first');
+          return run(deployment, roles[role]);
+        },
       }),
     ),
   ),
+  ...(['master', 'replica'] as const).map(
+    (role): Fault => ({
+      name: `${role}: restart by SIGTERM`,
+      kills: [role],
+      only: 'election',
+      run: (_, roles) => restartGently(roles[role]),
+    }),
+  ),
+  { name: 'FAILOVER', only: 'election', run: failOver },
   {
     name: 'master: kill, and a lagging replica is promoted',
     kills: ['master'],
+    only: 'Sentinels',
     run: promoteLagging,
   },
   {
     name: 'master: kill, beside an extra replica',
     kills: ['master'],
     addsServer: true,
+    only: 'Sentinels',
     run: killBesideOutsider,
   },
   { name: 'master: cut from the replicas only', stopsGroup: true, run: cutFromReplicas },
   { name: 'both replicas: freeze', stopsGroup: true, run: freezeReplicas },
   { name: 'power cut', kills: ALL, run: powerCut('with the others') },
   { name: 'power cut, and the master returns last', kills: ALL, run: powerCut('last') },
-  { name: 'planned failover', run: planned('SENTINEL FAILOVER m') },
+  { name: 'planned failover', run: planned() },
   {
     name: 'coordinated failover',
     needsRespd: true,
-    run: planned('SENTINEL FAILOVER m COORDINATED'),
+    only: 'Sentinels',
+    run: planned('COORDINATED'),
   },
 ];
+
+export function faultsOf({ elects }: Pick<Setup, 'elects'>): Fault[] {
+  return FAULTS.filter(({ only }) => only !== (elects ? 'Sentinels' : 'election'));
+}
 
 export const SEED = Number(process.env.SENTINEL_SEED ?? 1);
 const CHOSEN = new RegExp(process.env.SENTINEL_FAULTS ?? '');
@@ -243,8 +286,9 @@ export async function apply(fault: Fault, deployment: Deployment, roles: Roles):
 /** Applies the faults whose names match, in an order that depends on the seed. */
 export async function* inTurn(deployment: Deployment, names = CHOSEN): AsyncGenerator<Episode> {
   const random = new Random(SEED);
-  const faults = random.shuffled(FAULTS.filter(({ addsServer }) => !addsServer));
-  for (const fault of [...faults, ...FAULTS.filter(({ addsServer }) => addsServer)]) {
+  const all = faultsOf(deployment.setup);
+  const faults = random.shuffled(all.filter(({ addsServer }) => !addsServer));
+  for (const fault of [...faults, ...all.filter(({ addsServer }) => addsServer)]) {
     if (!names.test(fault.name) || (fault.needsRespd && deployment.setup.sentinels)) continue;
     yield await apply(fault, deployment, await castRoles(deployment, random));
   }

@@ -2,16 +2,21 @@
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { distFile } from '../support/dist.js';
-import { text } from '../support/resp-client.js';
+import { type RespClient, text } from '../support/resp-client.js';
 import { ServerProcess } from '../support/server-process.js';
 import { until } from '../support/wait.js';
 import type { Network } from './network.js';
 
 export const PORT = 6379;
+/** The default of `synchronous-port`. */
+export const GROUP_PORT = 7379;
 
 export class Host {
   process!: ServerProcess;
   readonly isSentinel: boolean;
+  isFrozen = false;
+  private readonly hasTls: boolean;
+  private readonly password: string | undefined;
   private earlierLogs = '';
 
   constructor(
@@ -22,6 +27,8 @@ export class Host {
     private readonly program: readonly string[] = [process.execPath, distFile('main.js')],
   ) {
     this.isSentinel = lines.some((line) => line.startsWith('sentinel '));
+    this.hasTls = lines.some((line) => line.startsWith('tls-cert-file '));
+    this.password = /^requirepass (.+)/m.exec(lines.join('\n'))?.[1];
     writeFileSync(join(dir, 'redis.conf'), `protected-mode no\n${lines.join('\n')}\n`);
   }
 
@@ -32,16 +39,23 @@ export class Host {
 
   async start(...options: string[]): Promise<void> {
     const command = [...this.network.enter, ...this.program, 'redis.conf'];
-    const args = ['--port', `${PORT}`, '--bind', this.ip, '--bind-source-addr', this.ip];
+    const port = this.hasTls ? '--tls-port' : '--port';
+    const args = [port, `${PORT}`, '--bind', this.ip, '--bind-source-addr', this.ip];
     if (this.isSentinel) args.push('--sentinel');
     this.earlierLogs = this.log;
     this.process = ServerProcess.other(command, this.dir, ...args, ...options);
     await this.until('PING', 'PONG');
   }
 
+  async connect(): Promise<RespClient> {
+    const client = await this.process.connect();
+    if (this.password !== undefined) await client.send('AUTH', this.password);
+    return client;
+  }
+
   /** Uses a new connection, because failovers disconnect clients. */
   async text(request: string): Promise<string> {
-    const client = await this.process.connect();
+    const client = await this.connect();
     return text(client, request).finally(() => client.close());
   }
 
@@ -64,7 +78,11 @@ export class Host {
   /** @returns a function that lets it continue */
   freeze(): () => void {
     process.kill(this.process.pid, 'SIGSTOP');
-    return () => process.kill(this.process.pid, 'SIGCONT');
+    this.isFrozen = true;
+    return () => {
+      process.kill(this.process.pid, 'SIGCONT');
+      this.isFrozen = false;
+    };
   }
 
   /** Leaves only the configuration. */

@@ -48,6 +48,11 @@ export class Network {
     return network;
   }
 
+  /** Gives the namespace addresses that servers do not regard as local. */
+  addAddresses(hosts: Hosts): void {
+    for (const { ip } of hosts) this.run('ip', 'address', 'add', `${ip}/32`, 'dev', 'lo');
+  }
+
   drop(matches: readonly string[]): void {
     this.addRules(matches.map((match) => `${match} drop`));
   }

@@ -8,6 +8,8 @@ import { Writers } from './writers.js';
 export const SERVER_LINES = ['save ""', 'repl-diskless-sync-delay 0', 'enable-debug-command yes'];
 export const KEEPS_HISTORY = 'replica-refuse-empty-master history';
 
+export const addressOf = (number: number) => `127.0.1.${number}`;
+
 export class Rig {
   /** Those that should be running. */
   hosts: Host[] = [];
@@ -45,6 +47,12 @@ export class Rig {
     this.hosts.push(this.opened.keep(host));
     this.onFailed(() => console.log(`The log of ${host.ip}:\n${host.log}`));
     return host;
+  }
+
+  /** Three members that elect their master. */
+  addMembers(lines: readonly string[]): Host[] {
+    const addresses = [1, 2, 3].map((seat) => addressOf(this.addresses + seat));
+    return addresses.map(() => this.add([`synchronous-members ${addresses.join(' ')}`, ...lines]));
   }
 
   async startWriters(): Promise<void> {
@@ -106,6 +114,6 @@ export class Rig {
   }
 
   private newAddress(): string {
-    return `127.0.1.${++this.addresses}`;
+    return addressOf(++this.addresses);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * A group under respd's Sentinels, with the guide's timeouts, BullMQ at work and a random fault every
- * 20 s. SOAK_MINUTES is its length. A restart would hide a leak, so one member is never killed.
+ * Groups with BullMQ at work and the guide's timeouts, for SOAK_MINUTES. Two get a random fault every
+ * 20 s. A restart would hide a leak, so one of their members is never killed. The third gets no fault.
  */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,13 +11,12 @@ import { Random } from '../differential/random.js';
 import { infoNumber } from '../support/info.js';
 import { Opened } from '../support/opened.js';
 import { lacks } from '../support/requirements.js';
+import { plain } from '../support/resp-client.js';
 import { auditJobs } from './audits.js';
-import { Deployment, type Machine } from './deployment.js';
-import { apply, castRoles, FAULTS, handOver, SEED } from './faults.js';
+import { Deployment, type Machine, type Setup } from './deployment.js';
+import { apply, castRoles, faultsOf, handOver, SEED } from './faults.js';
 import type { Host } from './host.js';
 import { PRIVATE_NETWORK } from './network.js';
-
-const opened = new Opened();
 
 const PERIOD_MS = 20_000;
 const LENGTH_MS = Number(process.env.SOAK_MINUTES ?? 2) * 60_000;
@@ -26,6 +25,19 @@ const MB = 1024 * 1024;
 const TOLERANCES = { 'used MB': 2, 'RSS MB': 16, 'disk MB': 2, descriptors: 3 };
 const FIGURES = Object.keys(TOLERANCES) as (keyof typeof TOLERANCES)[];
 const MAX_ROWS = 12;
+/** They give saves and rewrites some work. */
+const KEYS = 200_000;
+const FILL = `for i = 1, 1000 do redis.call('SET', 'key:' .. ARGV[1] + i, string.rep('x', 100)) end`;
+/** TIME stands still in a script, and os.clock runs slowly on a busy machine. */
+const SCRIPT_OF_3_S = `local function now()
+  return redis.call('INFO', 'server'):match('server_time_usec:(%d+)') / 1e6
+end
+redis.call('INCR', 'scripts')
+local endsAt = now() + 3
+while now() < endsAt do end
+return 'done'`;
+const HAS_SAVED =
+  /bgsave_in_progress:0.*bgsave_status:ok.*rewrite_in_progress:0.*rewrite_scheduled:0.*bgrewrite_status:ok/s;
 
 type Usage = typeof TOLERANCES;
 
@@ -63,52 +75,116 @@ function usageTable(title: string, seconds: number[], samples: readonly Usage[])
 
 async function applyRandomFault(deployment: Deployment, random: Random, spared: Machine) {
   const roles = await castRoles(deployment, random);
-  const allowed = FAULTS.filter(
+  const allowed = faultsOf(deployment.setup).filter(
     ({ addsServer, kills = [] }) => !addsServer && kills.every((role) => roles[role] !== spared),
   );
   const { beganAt, fault } = await apply(random.pick(allowed), deployment, roles);
-  const gapMs = deployment.applications.clients[0].longestGapMs(beganAt);
-  console.log(`${fault.name}: ${(gapMs / 1000).toFixed(1)} s without service`);
+  const gapMs = Math.max(
+    ...deployment.applications.clients.map((one) => one.longestGapMs(beganAt)),
+  );
+  console.log(
+    `${deployment.setup.title}, ${fault.name}: ${(gapMs / 1000).toFixed(1)} s without service`,
+  );
   await sleep(Math.max(0, beganAt + PERIOD_MS - Date.now()));
 }
 
-describe.skipIf(lacks(PRIVATE_NETWORK))('a soak', { timeout: LENGTH_MS + 600_000 }, () => {
-  test('loses no job, and leaks nothing', async (context) => {
-    const setup = { title: 'soak', isGroup: true, downAfterMs: 5000, clients: ['BullMQ+options'] };
-    const deployment = await Deployment.start(opened, context, setup);
-    const { applications, machines, rig } = deployment;
-    // By default, the AOF would grow to 64 MB.
-    for (const server of rig.servers) await server.configure('auto-aof-rewrite-min-size 1mb');
-    const random = new Random(SEED);
-    const samples: Usage[][] = machines.map(() => []);
-    const seconds: number[] = [];
-    const beganAt = Date.now();
-    const sample = async () => {
-      seconds.push(Math.round((Date.now() - beganAt) / 1000));
-      for (const [i, { server }] of machines.entries()) samples[i].push(await usageOf(server));
-    };
-    // A master needs more memory than a replica, so each member serves once before the faults begin.
-    for (const successor of [...machines.slice(1), machines[0]]) {
-      await sleep(PERIOD_MS / 2);
-      await handOver(deployment, successor);
-      await sample();
-    }
-    let faults = 0;
-    for (const endsAt = Date.now() + LENGTH_MS; Date.now() < endsAt; faults++) {
-      await applyRandomFault(deployment, random, machines[0]);
-      await sample();
-    }
-    for (const [i, own] of samples.entries()) {
-      console.log(usageTable(`seat ${i + 1}${i === 0 ? ', never killed' : ''}`, seconds, own));
-      expect.soft(growing(own), `what keeps growing in seat ${i + 1}`).toEqual([]);
-    }
-    applications.stopWrites();
-    const [jobs] = applications.clients;
-    const { appliedTwice, lost } = await auditJobs(jobs, (await deployment.settle()).server);
+async function expectAllJobs(deployment: Deployment, events: string): Promise<void> {
+  const { applications, setup } = deployment;
+  applications.stopWrites();
+  const { server } = await deployment.settle();
+  for (const jobs of applications.clients) {
+    const { appliedTwice, lost } = await auditJobs(jobs, server);
     console.log(
-      `Seed ${SEED}, ${faults} faults: ${lost.length} of ${jobs.writes.length} jobs lost, ` +
-        `${appliedTwice} run twice`,
+      `${setup.title}, ${events}: ${jobs.name} has lost ${lost.length} of ${jobs.writes.length} ` +
+        `jobs, and run ${appliedTwice} twice. Errors:`,
+      jobs.errors,
     );
-    expect(lost).toEqual([]);
+    expect(lost, jobs.name).toEqual([]);
+  }
+}
+
+async function underFaults(deployment: Deployment): Promise<void> {
+  const { machines, rig } = deployment;
+  // By default, the AOF would grow to 64 MB.
+  for (const server of rig.servers) await server.configure('auto-aof-rewrite-min-size 1mb');
+  const random = new Random(SEED);
+  const samples: Usage[][] = machines.map(() => []);
+  const seconds: number[] = [];
+  const beganAt = Date.now();
+  const sample = async () => {
+    seconds.push(Math.round((Date.now() - beganAt) / 1000));
+    for (const [i, { server }] of machines.entries()) samples[i].push(await usageOf(server));
+  };
+  // A master needs more memory than a replica, so each member serves once before the faults begin.
+  for (const successor of [...machines.slice(1), machines[0]]) {
+    await sleep(PERIOD_MS / 2);
+    await handOver(deployment, successor);
+    await sample();
+  }
+  let faults = 0;
+  for (const endsAt = Date.now() + LENGTH_MS; Date.now() < endsAt; faults++) {
+    await applyRandomFault(deployment, random, machines[0]);
+    await sample();
+  }
+  for (const [i, own] of samples.entries()) {
+    console.log(usageTable(`seat ${i + 1}${i === 0 ? ', never killed' : ''}`, seconds, own));
+  }
+  await expectAllJobs(deployment, `seed ${SEED}, ${faults} faults`);
+  expect(samples.map(growing), 'what keeps growing, by seat').toEqual([[], [], []]);
+}
+
+/** Each of these could make a healthy master look silent. */
+async function underUpkeep(deployment: Deployment): Promise<void> {
+  const { servers } = deployment.rig;
+  const { server: master } = await deployment.settle();
+  const client = await master.connect();
+  const promises = () =>
+    Promise.all(
+      servers.map(async (one) => infoNumber(await one.text('INFO replication'), 'group_promise')),
+    );
+  const first = await promises();
+  for (let i = 0; i < KEYS; i += 1000) await client.send('EVAL', FILL, 0, i);
+  let rounds = 0;
+  for (const endsAt = Date.now() + LENGTH_MS; Date.now() < endsAt; rounds++) {
+    const pause = sleep(PERIOD_MS);
+    for (const request of ['BGSAVE', 'BGREWRITEAOF']) {
+      for (const server of servers) await server.until(request, /^\+Background/);
+      for (const server of servers) await server.until('INFO persistence', HAS_SAVED);
+    }
+    expect(plain(await client.send('EVAL', SCRIPT_OF_3_S, 0))).toBe('done');
+    await deployment.applications.served();
+    await pause;
+    expect(await promises(), 'the terms that the members have accepted').toEqual(first);
+  }
+  client.close();
+  await expectAllJobs(deployment, `${rounds} rounds`);
+}
+
+const ELECTING = {
+  isGroup: true,
+  elects: true,
+  clients: ['BullMQ+options@name', 'BullMQ+options'],
+};
+const RUNS: [Setup, string, typeof underFaults][] = [
+  [
+    {
+      title: 'a soak under Sentinel',
+      isGroup: true,
+      downAfterMs: 5000,
+      clients: ['BullMQ+options'],
+    },
+    'loses no job, and leaks nothing',
+    underFaults,
+  ],
+  [{ ...ELECTING, title: 'a soak with elections' }, 'loses no job, and leaks nothing', underFaults],
+  [{ ...ELECTING, title: 'a soak without faults' }, 'has no failover', underUpkeep],
+];
+
+for (const [setup, claim, run] of RUNS) {
+  describe.skipIf(lacks(PRIVATE_NETWORK)).concurrent(setup.title, () => {
+    const opened = new Opened();
+    test(claim, { timeout: LENGTH_MS + 600_000 }, async (context) =>
+      run(await Deployment.start(opened, context, setup)),
+    );
   });
-});
+}

@@ -4,6 +4,7 @@
  */
 import { createPrivateKey } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { generate } from 'selfsigned';
@@ -22,7 +23,8 @@ export const KEY_PASSWORD = 'open sesame';
 
 const OPTIONS = { keyType: 'ec', curve: 'P-256', algorithm: 'sha256' } as const;
 
-export async function makeCertificates(): Promise<Certificates> {
+/** @param hosts further names and IP addresses of the server certificates */
+export async function makeCertificates(hosts: readonly string[] = []): Promise<Certificates> {
   const dir = mkdtempSync(join(tmpdir(), 'respd-tls-'));
   const path = (name: string) => join(dir, name);
   const keep = (name: string, cert: string, key: string) => {
@@ -32,7 +34,7 @@ export async function makeCertificates(): Promise<Certificates> {
   const ca = await authority('An authority');
   keep('ca', ca.cert, ca.key);
   for (const name of ['server', 'second', 'client']) {
-    const made = await issue(name, ca);
+    const made = await issue(name, ca, hosts);
     keep(name, made.cert, made.key);
   }
   const withNul = await issue('client\0more', ca);
@@ -68,7 +70,7 @@ async function authority(name: string): Promise<Pair> {
   return { cert: made.cert, key: made.private };
 }
 
-async function issue(name: string, ca: Pair): Promise<Pair> {
+async function issue(name: string, ca: Pair, hosts: readonly string[] = []): Promise<Pair> {
   const made = await generate([{ name: 'commonName', value: name }], {
     ...OPTIONS,
     ca,
@@ -82,6 +84,9 @@ async function issue(name: string, ca: Pair): Promise<Pair> {
           { type: 6, value: 'spiffe://test/a, URI:quoted' },
           { type: 6, value: `spiffe://test/${name}` },
           { type: 7, ip: '127.0.0.1' },
+          ...hosts.map((host) =>
+            isIP(host) ? { type: 7 as const, ip: host } : { type: 2 as const, value: host },
+          ),
         ],
       },
     ],

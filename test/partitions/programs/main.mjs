@@ -1,19 +1,20 @@
 /**
- * Runs in the private network: `node main.mjs SENTINELS CLIENTS`, both in JSON. Each client writes
- * serial numbers, one at a time. Every outcome is printed as a line of JSON, which applications.ts reads.
+ * Runs in the private network: `node main.mjs TARGETS PAUSE_MS`, both in JSON. A target names a client,
+ * its program, and its URL or its Sentinels. Each client writes serial numbers, one at a time.
+ * Every outcome is printed as a line of JSON, which applications.ts reads.
  * Any input stops the writes, and the process ends when its input does.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LIBRARIES } from './libraries.mjs';
 import { PROBES } from './probes.mjs';
 
-const PAUSE_MS = 50;
-const [sentinels, names] = process.argv.slice(2).map((text) => JSON.parse(text));
+const [targets, pauseMs] = process.argv.slice(2).map((text) => JSON.parse(text));
 let isStopped = false;
 
-async function run(client) {
+async function run(target) {
+  const { client, program } = target;
   const report = (event) => console.log(JSON.stringify({ client, ...event }));
-  const write = await (PROBES[client] ?? LIBRARIES[client])(sentinels, client, report);
+  const write = await (PROBES[program] ?? LIBRARIES[program])(target, report);
   for (let serial = 0; !isStopped; serial++) {
     const sentAt = Date.now();
     try {
@@ -22,7 +23,7 @@ async function run(client) {
     } catch (error) {
       report({ error: error.message });
     }
-    await sleep(PAUSE_MS);
+    await sleep(pauseMs);
   }
 }
 
@@ -30,4 +31,4 @@ process.stdin.on('data', () => {
   isStopped = true;
 });
 process.stdin.on('end', () => process.exit());
-await Promise.all(names.map(run));
+await Promise.all(targets.map(run));

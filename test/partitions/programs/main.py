@@ -5,28 +5,36 @@ import sys
 import threading
 import time
 
-from redis import RedisError
+from redis import Redis, RedisError
 from redis.backoff import NoBackoff
 from redis.retry import Retry
 from redis.sentinel import Sentinel
 
-PAUSE_S = 0.05
 # Recent versions would retry a silent Sentinel for long before they ask the next.
 FOR_SENTINELS = {"socket_timeout": 1, "socket_connect_timeout": 1, "retry": Retry(NoBackoff(), 0)}
-OPTIONS = {
-    "redis-py": {},
-    "redis-py+options": {"socket_timeout": 3, "sentinel_kwargs": FOR_SENTINELS},
-}
-sentinels, names = map(json.loads, sys.argv[1:])
+FOR_MASTER = {"socket_timeout": 3, "socket_connect_timeout": 1}
+OPTIONS = {"redis-py": ({}, {}), "redis-py+options": (FOR_MASTER, FOR_SENTINELS)}
+targets, pause_ms = map(json.loads, sys.argv[1:])
 
 
 def now():
     return int(time.time() * 1000)
 
 
-def run(client):
-    addresses = [(each["host"], each["port"]) for each in sentinels]
-    master = Sentinel(addresses, **OPTIONS[client]).master_for("m")
+def connect(target):
+    for_master, for_sentinels = OPTIONS[target["program"]]
+    if "url" in target:
+        return Redis.from_url(target["url"], **for_master)
+    login = {"username": target.get("username"), "password": target.get("password")}
+    if target["tls"]:
+        login["ssl"] = True
+    addresses = [(each["host"], each["port"]) for each in target["sentinels"]]
+    sentinel = Sentinel(addresses, sentinel_kwargs={**login, **for_sentinels}, **login, **for_master)
+    return sentinel.master_for(target["name"])
+
+
+def run(target):
+    client, master = target["client"], connect(target)
     for serial in itertools.count():
         event = {"serial": serial, "sentAt": now()}
         try:
@@ -36,9 +44,9 @@ def run(client):
             event = {"error": f"{type(error).__name__}: {error}"}
         sys.stdout.write(json.dumps({"client": client, **event}) + "\n")
         sys.stdout.flush()
-        time.sleep(PAUSE_S)
+        time.sleep(pause_ms / 1000)
 
 
-for name in names:
-    threading.Thread(target=run, args=[name], daemon=True).start()
+for target in targets:
+    threading.Thread(target=run, args=[target], daemon=True).start()
 sys.stdin.read()

@@ -1,12 +1,13 @@
 /**
- * Clients that measure the servers and not a library. They keep asking all Sentinels, write to the
- * master that two of them name, give up quickly, and never resend.
+ * Clients that measure the servers and not a library. They give up quickly, and never resend. Those for Redis's
+ * protocol keep asking all Sentinels, and write to the master that two of them name.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 
 const TIMEOUT_MS = 500;
 const WAIT_MS = 400;
+const ETCD_TIMEOUT_MS = 100;
 const ASK_EVERY_MS = 200;
 
 /** @returns a function that runs a request on one connection, which it replaces after a failure */
@@ -49,14 +50,26 @@ function watch(sentinels) {
 }
 
 function probe(write) {
-  return (sentinels, key) => {
+  return ({ client: key, sentinels }) => {
     const master = watch(sentinels);
     const send = connection();
     return (serial) => send(master(), (redis) => write(redis, key, serial));
   };
 }
 
+/** Through the HTTP gateway of one member. A put that has gone to a lost leader would wait for seconds. */
+function etcd({ client, host }) {
+  return async (serial) => {
+    const body = JSON.stringify({ key: btoa(client), value: btoa(serial) });
+    const signal = AbortSignal.timeout(ETCD_TIMEOUT_MS);
+    const reply = await fetch(`http://${host}:2379/v3/kv/put`, { method: 'POST', body, signal });
+    const text = await reply.text();
+    if (!reply.ok) throw new Error(text);
+  };
+}
+
 export const PROBES = {
+  etcd,
   probe: probe((redis, key, serial) => redis.rpush(key, serial)),
   'probe+WAIT': probe(async (redis, key, serial) => {
     const [, replicas] = await Promise.all([redis.rpush(key, serial), redis.wait(1, WAIT_MS)]);

@@ -1,0 +1,32 @@
+/** Lets the test process connect from addresses of the private network, through relay.mjs. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Opened } from '../support/opened.js';
+import type { Hosts } from './network.js';
+import type { Rig } from './rig.js';
+
+const RELAY = fileURLToPath(new URL('relay.mjs', import.meta.url));
+
+/** @returns a function that names the Unix socket which leads from a machine to a port of a host */
+export async function openRoutes(opened: Opened, rig: Rig, machines: Hosts, ports: number[]) {
+  const dir = opened.folder();
+  const pathOf = (from: Hosts[number], to: Hosts[number], port: number) =>
+    join(dir, `${from.ip}-${to.ip}-${port}`);
+  const routes = machines.flatMap((from) =>
+    rig.hosts.flatMap((to) =>
+      ports.map((port) => ({
+        path: pathOf(from, to, port),
+        localAddress: from.ip,
+        host: to.ip,
+        port,
+      })),
+    ),
+  );
+  const [program, ...args] = [...rig.network.enter, process.execPath, RELAY];
+  const relay = spawn(program, [...args, JSON.stringify(routes)]);
+  opened.keep({ close: () => relay.stdin.end() });
+  await once(relay.stdout, 'data');
+  return pathOf;
+}
