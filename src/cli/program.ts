@@ -1,6 +1,6 @@
 /**
- * Chooses between an ordinary server, `respd cluster` and `respd run`. The code of the last two is
- * loaded only when it runs. main.ts starts `respd cli` and `respd doctor`.
+ * Chooses between an ordinary server, `respd cluster`, `respd restore` and `respd run`. The code of the
+ * last three is loaded only when it runs. main.ts starts `respd cli` and `respd doctor`.
  */
 import { onDemand } from '../platform/on-demand.js';
 import { mapUncaughtStacks } from '../platform/stack-trace.js';
@@ -61,6 +61,9 @@ async function runSubprogram(args: readonly string[]): Promise<boolean> {
   if (namesSubprogram(args, 'cluster')) {
     const { runCluster } = await import('./cluster/run-cluster.js');
     await finish('respd cluster', runCluster(args.slice(1)));
+  } else if (namesSubprogram(args, 'restore')) {
+    const { runRestore } = await import('./restore/run-restore.js');
+    await finish('respd restore', runRestore(args.slice(1), process));
   } else if (isRun || args.includes('--test-controls')) {
     const { runWithServer } = await import('./run/run-with-server.js');
     const status = runWithServer(args.slice(isRun ? 1 : 0), isRun);

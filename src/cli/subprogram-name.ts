@@ -1,10 +1,10 @@
-/** Recognizes `respd cli`, `respd cluster`, `respd doctor` and `respd run` on the command line. */
+/** Recognizes a subcommand, such as `respd cli`, on the command line. */
 import { createRequire } from 'node:module';
 
 /** @returns false if a configuration file has that name: the arguments are then for a server */
 export function namesSubprogram(
   args: readonly string[],
-  name: 'cli' | 'cluster' | 'doctor' | 'run',
+  name: 'cli' | 'cluster' | 'doctor' | 'restore' | 'run',
 ): boolean {
   if (args[0] !== name) return false;
   // Many projects have a script that is called `run`.

@@ -1,6 +1,6 @@
 /**
- * The error for invalid arguments of `respd cli`, `respd cluster` or `respd run`, or for a request
- * that they cannot carry out.
+ * The error for invalid arguments of a subcommand such as `respd cli`, or for a request
+ * that it cannot carry out.
  */
 export class UsageError extends Error {}
 

@@ -22,6 +22,10 @@ export class ModuleKeep {
     return [...this.unread, ...this.owner.save()];
   }
 
+  get hasUnread(): boolean {
+    return this.unread.length > 0;
+  }
+
   get isEmpty(): boolean {
     return this.unread.length === 0 && this.owner.isEmpty;
   }

@@ -114,7 +114,7 @@ export async function dial<T>(options: ClientOptions, wrap: (socket: Socket) => 
   let isNegotiating = usesTls;
   try {
     const socket = usesTls
-      ? (await import('node:tls')).connect({ host, port, ...tlsOptions(options) })
+      ? process.getBuiltinModule('node:tls').connect({ host, port, ...tlsOptions(options) })
       : connect(path === '' ? { host, port } : { path });
     isNegotiating = false;
     socket.setNoDelay(true).setKeepAlive(true, KEEPALIVE_MS).setTimeout(connectTimeoutMs);
@@ -142,7 +142,7 @@ export async function dial<T>(options: ClientOptions, wrap: (socket: Socket) => 
 /** Applies -4 or -6. A host without such an address is resolved as usual. */
 async function preferredAddress({ family, host }: ClientOptions): Promise<string> {
   if (family === undefined) return host;
-  const { lookup } = await import('node:dns/promises');
+  const { lookup } = process.getBuiltinModule('node:dns/promises');
   return (await lookup(host, family).catch(() => undefined))?.address ?? host;
 }
 

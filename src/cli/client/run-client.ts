@@ -10,13 +10,11 @@ import { UsageError } from '../usage-error.js';
 import { type ClientOptions, type Program, parseClientOptions } from './client-options.js';
 import { commandWords } from './command-words.js';
 import type { Dialect } from './dialect.js';
+import { applyEnvironment } from './environment.js';
 import { RedisDialect } from './redis-dialect.js';
 import { RespdDialect } from './respd-dialect.js';
-import { askPassword, type Stdio } from './stdio.js';
+import type { Stdio } from './stdio.js';
 import { usageText, versionText } from './usage.js';
-
-const PASSWORD_WARNING =
-  "Warning: Using a password with '-a' or '-u' option on the command line interface may not be safe.\n";
 
 /** Runs the client as this process. */
 export async function runClientProcess(args: readonly string[], program: Program): Promise<void> {
@@ -48,21 +46,6 @@ export async function runClient(
     stdio.stderr.write(`${program === 'respd cli' ? 'respd cli: ' : ''}${error.message}\n`);
     return 1;
   }
-}
-
-/** Completes the options from environment variables and the terminal. */
-export async function applyEnvironment(options: ClientOptions, stdio: Stdio): Promise<void> {
-  const { password, program, warnsOfPassword } = options;
-  const variable = (name: string) =>
-    (program === 'valkey-cli' ? stdio.env[`VALKEYCLI_${name}`] : undefined) ??
-    stdio.env[`REDISCLI_${name}`];
-  if (password !== undefined && warnsOfPassword && program !== 'respd cli')
-    stdio.stderr.write(PASSWORD_WARNING);
-  options.password = options.asksPassword
-    ? await askPassword(stdio)
-    : (password ?? variable('AUTH'));
-  options.cluster.isConfirmed ||= variable('CLUSTER_YES') === '1';
-  options.format ??= stdio.stdout.isTTY ? 'readable' : 'raw';
 }
 
 /** @throws UsageError */

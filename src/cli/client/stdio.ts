@@ -28,7 +28,7 @@ export async function* inputLines({ stdin }: Stdio): AsyncGenerator<string, unde
 /** Reads one line without echoing it, and leaves the rest of standard input unread. */
 export async function askPassword({ stderr, stdin }: Stdio): Promise<string> {
   if (stdin.isTTY) {
-    const { createInterface } = await import('node:readline/promises');
+    const { createInterface } = process.getBuiltinModule('node:readline/promises');
     const editor = createInterface({ input: stdin, terminal: true });
     editor.on('SIGINT', () => process.exit(1));
     stderr.write('Please input password: ');

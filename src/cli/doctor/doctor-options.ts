@@ -1,8 +1,7 @@
 /** The arguments of `respd doctor`. The client parses those for the connection. */
-import { parseAddress } from '../../cluster/nodes-table.js';
 import { CHECK_IDS } from '../../doctor/examine.js';
-import { DESCRIPTOR_VARIABLE } from '../../testing/remote/descriptor.js';
-import { type ClientOptions, parseClientOptions } from '../client/client-options.js';
+import type { ClientOptions } from '../client/client-options.js';
+import { connectionArguments, connectionOptions, takeValue } from '../client/connection-options.js';
 import { UsageError } from '../usage-error.js';
 
 export const DOCTOR_USAGE = `Usage: respd doctor [HOST:PORT | URL] [OPTION ...]
@@ -31,9 +30,6 @@ export interface DoctorOptions {
   readonly sentinelLogin: Pick<ClientOptions, 'user' | 'password'> | undefined;
 }
 
-const CLIENT_FLAG = /^-([46]|-(askpass|no-auth-warning|tls|insecure|json|help))$/;
-const CLIENT_OPTION =
-  /^-([uhpstan]|-(url|host|port|pass|user|name|cacert|cacertdir|cert|key|sni|tls-ciphers|tls-ciphersuites))$/;
 const TIMEOUT_MS = 5000;
 
 /** @throws UsageError */
@@ -45,39 +41,25 @@ export function parseDoctorOptions(args: readonly string[], env: NodeJS.ProcessE
   let followsLoopback = false;
   while (rest.length > 0) {
     const arg = rest.shift()!;
-    const value = () => {
-      if (rest.length === 0) throw new UsageError(`${arg} needs a value.`);
-      return rest.shift()!;
-    };
     if (arg === '--single') isSingle = true;
     else if (arg === '--follow-loopback') followsLoopback = true;
-    else if (arg === '--ignore') ignored.push(...value().split(/\s*,\s*/));
-    else if (arg === '--sentinel-user') user = value();
-    else if (arg === '--sentinel-pass') password = value();
-    else if (CLIENT_FLAG.test(arg)) forClient.push(arg);
-    else if (CLIENT_OPTION.test(arg)) forClient.push(arg, ...rest.splice(0, 1));
-    else forClient.push(...addressOptions(arg));
+    else if (arg === '--ignore') ignored.push(...takeValue(arg, rest).split(/\s*,\s*/));
+    else if (arg === '--sentinel-user') user = takeValue(arg, rest);
+    else if (arg === '--sentinel-pass') password = takeValue(arg, rest);
+    else if (arg === '--json') forClient.push(arg);
+    else forClient.push(...connectionArguments(arg, rest, 'respd doctor'));
   }
   const unknown = ignored.find((id) => !CHECK_IDS.includes(id));
   if (unknown !== undefined)
     throw new UsageError(
       `There is no check "${unknown}". The checks are: ${CHECK_IDS.join(', ')}.`,
     );
-  const server = env[DESCRIPTOR_VARIABLE];
-  const client = parseClientOptions(forClient, 'respd cli', server && JSON.parse(server));
+  const client = connectionOptions(forClient, env);
   // A URL may name a database, which a Sentinel would refuse to select.
   Object.assign(client, {
     db: 0,
-    protocol: 2,
     connectTimeoutMs: client.connectTimeoutMs || TIMEOUT_MS,
   });
   const sentinelLogin = user === '' && password === undefined ? undefined : { user, password };
   return { client, isSingle, followsLoopback, ignored, sentinelLogin };
-}
-
-function addressOptions(arg: string): string[] {
-  if (/^\w+:\/\//.test(arg)) return ['-u', arg];
-  const address = arg.startsWith('-') ? undefined : parseAddress(arg);
-  if (address) return ['-h', address.host || '127.0.0.1', '-p', String(address.port)];
-  throw new UsageError(`"${arg}" is not an option, a URL or HOST:PORT. See respd doctor --help.`);
 }

@@ -1,6 +1,6 @@
 /** `respd doctor`. It is bundled with the client, apart from the server. src/doctor has the checks. */
 import { examine } from '../../doctor/examine.js';
-import { applyEnvironment } from '../client/run-client.js';
+import { applyEnvironment } from '../client/environment.js';
 import type { Stdio } from '../client/stdio.js';
 import { hideSecretArguments } from '../process-arguments.js';
 import { UsageError } from '../usage-error.js';

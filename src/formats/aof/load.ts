@@ -32,10 +32,24 @@ import { annotationKind, isWorthDigesting, PositionReader } from './position-ann
 import type { AofReader } from './reader.js';
 import { hasOwnChecksum, readSums, type Sums } from './sums-file.js';
 
+/** The place of a command in an AOF. */
+export interface AofPlace {
+  /** The index of its file in `Manifest.parts`. */
+  readonly part: number;
+  readonly offset: number;
+}
+
+/** How the files of another server are read. A torn last command is left out, but stays in its file. */
+export interface ForeignAof {
+  /** The commands from here on are checked, but not returned. */
+  readonly endsAt: AofPlace | undefined;
+}
+
 export interface AofLoadParts {
   readonly files: Disk;
   readonly store: ManifestStore;
   readonly manifest: Manifest;
+  readonly foreign?: ForeignAof | undefined;
   /** `aof-load-truncated` */
   readonly loadTruncated: boolean;
   /** `aof-load-corrupt-tail-max-size` */
@@ -85,6 +99,8 @@ export class AofLoad {
   private hasAnnotations = false;
   /** Offset of the last command in the current file; 0 if it has only RDB data so far. */
   private lastDataAt = NONE;
+  /** The offset in the current file from which commands are left out, if there is one. */
+  private endsAt: number | undefined = undefined;
 
   constructor(private readonly parts: AofLoadParts) {
     const { files, store, manifest } = parts;
@@ -128,7 +144,10 @@ export class AofLoad {
     const { reader } = this;
     if (reader === undefined) return this.openNext();
     const step = reader.step();
-    if (step === 'command') this.lastDataAt = reader.offset;
+    if (step === 'command') {
+      this.lastDataAt = reader.offset;
+      if (this.endsAt !== undefined && reader.offset >= this.endsAt) return 'ahead';
+    }
     if (step === 'command' || step === 'ahead') return step;
     if (step === 'preamble') {
       if (!reader.isInPreamble && this.isOldStyle) {
@@ -154,7 +173,10 @@ export class AofLoad {
       this.result = this.wasTruncated ? 'truncated' : 'loaded';
       return 'end';
     }
-    const { files, store, newPreamble } = this.parts;
+    const { files, foreign, manifest, store, newPreamble } = this.parts;
+    if (this.endsAt !== undefined) this.endsAt = 0;
+    else if (foreign?.endsAt?.part === manifest.parts.indexOf(file))
+      this.endsAt = foreign.endsAt.offset;
     this.file = file;
     this.began = this.parts.micros();
     try {
@@ -231,6 +253,13 @@ export class AofLoad {
     reader.close();
     this.reader = undefined;
     this.passed += reader.size;
+    if (outcome.kind === 'cut back' && this.parts.foreign !== undefined) {
+      log(
+        'warning',
+        `The last ${reader.size - outcome.size} bytes of ${name} are incomplete, and are left out.`,
+      );
+      return;
+    }
     for (const { level, text } of outcome.messages) log(level, text);
     const isDamaged = reader.verdict!.kind === 'bad' || reader.verifier?.isSound === false;
     const refusal = outcome.kind !== 'failed' && isDamaged ? this.parts.onDamage?.() : undefined;

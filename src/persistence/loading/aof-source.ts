@@ -10,7 +10,7 @@
 
 import type { Digests } from '../../formats/aof/file-digest.js';
 import type { PreambleReader } from '../../formats/aof/file-reader.js';
-import { AofLoad, type LoadResult } from '../../formats/aof/load.js';
+import { AofLoad, type ForeignAof, type LoadResult } from '../../formats/aof/load.js';
 import type { Manifest } from '../../formats/aof/manifest.js';
 import type { ManifestStore } from '../../formats/aof/manifest-store.js';
 import type { AofReader } from '../../formats/aof/reader.js';
@@ -62,6 +62,8 @@ export interface AofOnDisk {
   readonly manifest: Manifest;
   /** When the AOF was last changed before startup, in Unix ms; 0 if there is none. */
   readonly changedMs: number;
+  /** Set if the files are not this server's. */
+  readonly foreign?: ForeignAof;
 }
 
 /** Maximum commands per step. */
@@ -87,7 +89,7 @@ export class AofSource implements LoadSource {
 
   constructor(
     private readonly parts: AofLoadingParts,
-    { changedMs, files, store, manifest }: AofOnDisk,
+    { changedMs, files, foreign, store, manifest }: AofOnDisk,
     private readonly onClosed: () => void,
   ) {
     const { config, clock } = parts.rdb;
@@ -98,6 +100,7 @@ export class AofSource implements LoadSource {
       files,
       store,
       manifest,
+      foreign,
       loadTruncated: config.values['aof-load-truncated'],
       corruptTailMaxBytes: config.values['aof-load-corrupt-tail-max-size'],
       checksAof: config.values['aof-checksum'],

@@ -251,7 +251,8 @@ export class DataLoader implements LoadingApi {
     return this.reload(this.aofSource(onDisk), mayWait, ['loaded', 'nothing']);
   }
 
-  private aofSource(onDisk: AofOnDisk): AofSource {
+  /** Reads an AOF into this server, when it is given to `Loading`. */
+  aofSource(onDisk: AofOnDisk): AofSource {
     const source = new AofSource(this.parts, onDisk, () => (this.jsonWriters = undefined));
     this.jsonWriters = source.writers;
     return source;

@@ -36,7 +36,8 @@ import { untilNul } from '../../../text/c-string.js';
 import { ElementCounter } from './element-counter.js';
 
 export interface RdbCheckOptions {
-  readonly totalBytes: number;
+  /** Undefined for a download of unknown length. */
+  readonly totalBytes: number | undefined;
   /** Unix ms. */
   readonly now: number;
   /** Random numbers in [0, 1) for the hash seed, which a crafted file must not predict. */
@@ -96,7 +97,7 @@ export class RdbCheck extends RdbWalker {
   }
 
   get totalBytes(): number {
-    return this.options.totalBytes;
+    return this.options.totalBytes ?? 0;
   }
 
   /** The error message as redis-check-rdb words it; '' if there is no error. */
