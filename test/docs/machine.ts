@@ -36,7 +36,7 @@ export class Machine {
       'respd',
       `case "$1 $2" in
          "cli -h") ;;
-         cli*|doctor*) tool=$1; shift; set -- $tool -s '${root}/s' "$@" ;;
+         cli*|doctor*|restore*) tool=$1; shift; set -- $tool -s '${root}/s' "$@" ;;
        esac
        ${node('main.js')} "$@"`,
     );
@@ -82,6 +82,7 @@ export class Machine {
       `pidfile ${this.root}/pid`,
       'daemonize yes',
       'save 3600 1',
+      'repl-diskless-sync-delay 0',
       ...lines,
     ];
     writeFileSync(join(this.root, 'conf'), this.localize(`${all.join('\n')}\n`));

@@ -17,10 +17,10 @@ let machine: Machine;
 const run = (commands: string) => machine.run(commands);
 const block = (name: string) => run(BLOCKS.get(name)!);
 
-function expectWayBack(lastBlock: string): void {
+function expectWayBack(file: string): void {
   expect(run('respd cli GET a')).not.toBe('good\n');
-  run(`generation=$(echo /var/lib/respd/dump.rdb.kept/0001-*)\n${BLOCKS.get('exchange')}`);
-  block(lastBlock);
+  const choice = `source=$(echo /var/lib/respd/dump.rdb.kept/0001-*/${file})`;
+  run(`${choice}\n${BLOCKS.get('go back to a generation')}`);
   expect(run('respd cli GET a; respd cli SET b 1')).toBe('good\nOK\n');
 }
 
@@ -36,17 +36,45 @@ describe('the shell commands of the manual', () => {
       run(`respd cli SET a ${night}`);
       block('back up the AOF');
       run('respd cli SET a later');
-      run(`cd /backup; generation=$(ls -dt aof-* | head -n 1)\n${BLOCKS.get('exchange')}`);
-      block('after a flush');
+      run('cd /backup; respd restore "$(ls -dt aof-* | head -n 1)/appendonlydir" --yes');
       expect(run('respd cli GET a')).toBe(`${night}\n`);
     }
   });
 
-  test.each(['', 'generation=/backup'])('change nothing without a generation: %j', (choice) => {
+  test.each(['', 'backup=/backup/missing', 'backup=/etc/respd/respd.conf'])(
+    'exchange no files without a backup: %j',
+    (choice) => {
+      machine.configureProduction();
+      run('systemctl start respd; respd cli SET a live');
+      expect(() => run(`set +e; ${choice}\n${BLOCKS.get('exchange the files')}`)).toThrow();
+      expect(run('respd cli GET a')).toBe('live\n');
+    },
+  );
+
+  test('restore a server that does not start', () => {
     machine.configureProduction();
-    run('systemctl start respd; respd cli SET a live');
-    expect(() => run(`set +e; ${choice}\n${BLOCKS.get('exchange')}`)).toThrow();
-    expect(run('respd cli GET a')).toBe('live\n');
+    run('systemctl start respd; respd cli SET a good; respd cli --rdb /backup/plain.rdb');
+    run('systemctl stop respd');
+    run('for file in /var/lib/respd/appendonlydir/*.manifest; do echo damage > $file; done');
+    expect(() => run(`respd /etc/respd/respd.conf --daemonize no --pidfile ''`)).toThrow();
+    run(`backup=/backup/plain.rdb\n${BLOCKS.get('exchange the files')}`);
+    expect(run('respd cli GET a')).toBe('good\n');
+  });
+
+  test('undo a flush from the AOF', () => {
+    machine.configureProduction();
+    run('systemctl start respd; respd cli SET a good; respd cli FLUSHALL');
+    block('undo a flush');
+    expect(run('systemctl restart respd; respd cli GET a')).toBe('good\n');
+  });
+
+  test('restore the files of BACKUP', async () => {
+    machine.configureProduction();
+    run('systemctl start respd; respd cli SET a 1; respd cli BACKUP START');
+    await expect.poll(() => run('respd cli BACKUP STATUS')).toContain('incrementing');
+    run('respd cli SET b 2; respd cli BACKUP SEAL; respd cli SET c 3');
+    run('cd /backup; mkdir files; cp $(respd cli BACKUP LIST) files; respd restore files --yes');
+    expect(run('respd cli --csv MGET a b c')).toBe('"1","2",NULL\n');
   });
 
   test('go back to a point in time', () => {
@@ -74,25 +102,22 @@ describe('the shell commands of the manual', () => {
       .toMatch(/aof_rewrite_in_progress:0.*aof_rewrites:1/s);
     run('respd cli SET b 2');
     expect(run('head -c 6 /var/lib/respd/appendonlydir/*.incr.aof')).toBe('#REPL:');
-    expect(() => block('point in time')).toThrow();
-    expect(run('systemctl start respd; respd cli MGET a b')).toBe('1\n2\n');
-    run('cp /var/lib/respd/appendonlydir/*.base.rdb /backup/chosen.rdb');
-    run(blocksOf('production').get('restore')!);
-    expect(run('respd cli KEYS "*"')).toBe('a\n');
+    expect(() => block('point in time')).toThrow('does not reach back');
+    expect(run('respd cli MGET a b')).toBe('1\n2\n');
   });
 
   test('do not pass for a recovery if the AOF has no timestamps', () => {
     machine.configure('appendonly yes');
     run('systemctl start respd; respd cli SET a 1');
-    expect(() => block('point in time')).toThrow();
-    expect(run('systemctl start respd; respd cli GET a')).toBe('1\n');
+    expect(() => block('point in time')).toThrow('needs timestamps');
+    expect(run('respd cli GET a')).toBe('1\n');
   });
 
   test.each(['yes', 'no'])('undo two flushes, with appendonly %s', (appendonly) => {
     machine.configureProduction(KEEP, `appendonly ${appendonly}`);
     run('systemctl start respd; respd cli SET a good; respd cli SAVE');
     run('respd cli FLUSHALL; respd cli SET a bad; respd cli FLUSHALL');
-    expectWayBack('after a flush');
+    expectWayBack(appendonly === 'yes' ? 'appendonlydir' : 'dump.rdb');
   });
 
   test('undo a full sync from an empty master', async () => {
@@ -103,7 +128,10 @@ describe('the shell commands of the manual', () => {
     );
     run('respd cli CONFIG REWRITE');
     await expect.poll(() => run('respd cli DBSIZE')).toBe('0\n');
-    expectWayBack('on a replica');
+    await machine.runAsync(
+      `cd /backup; respd restore /var/lib/respd/dump.rdb.kept/0001-*/appendonlydir --yes -s '' -p ${master.port}`,
+    );
+    expect(run('respd cli GET a')).toBe('good\n');
   });
 
   test.each([
@@ -118,7 +146,7 @@ describe('the shell commands of the manual', () => {
     run('systemctl start respd; respd cli SET a good; systemctl stop respd');
     machine.configureProduction(KEEP, `appendonly ${usually}`);
     run('systemctl start respd; respd cli SAVE; respd cli BGREWRITEAOF');
-    expectWayBack(`after a stale ${stale}`);
+    expectWayBack(stale === 'AOF' ? 'dump.rdb' : 'appendonlydir');
   });
 
   test.skipIf(lacks(redisRequirement()))('replace Redis, and go back', () => {

@@ -7,7 +7,7 @@ import { Opened } from '../support/opened.js';
 import { freePort } from '../support/ports.js';
 import { blocksOf, Machine, readPage } from './machine.js';
 
-const BLOCKS = blocksOf('production');
+const BLOCKS = blocksOf('production', 'backups');
 const PASSWORD = /REDISCLI_AUTH=(\S+)/.exec(BLOCKS.get('configure'))[1];
 const opened = new Opened();
 
@@ -54,27 +54,30 @@ test.each([
     const { one, two } = await deploy(`replica-refuse-empty-master ${guard}`, `appendonly ${aof}`);
     one.send('SET a backed-up');
     one.follow('back up');
-    for (const round of ['first', 'second']) {
+    for (const round of ['command', 'files']) {
       one.send('MSET a wrong b wrong');
       await expect.poll(() => two.send('GET a')).toBe('wrong');
-      expect(one.follow('check the backup')).toMatch(/Checksum OK.*RDB looks OK/s);
-      two.follow('stop the replica');
-      one.follow('restore');
-      two.follow('start the replica');
+      if (round === 'command') one.follow('restore');
+      else {
+        two.machine.run('systemctl stop respd');
+        one.machine.run(`backup=$(ls /backup/*.rdb.gz)\n${BLOCKS.get('exchange the files')}`);
+        two.machine.run('systemctl start respd');
+        await expect.poll(() => two.send('INFO replication')).toContain('master_link_status:up');
+      }
       for (const { send } of [one, two]) expect(send('--csv MGET a b')).toBe('"backed-up",NULL');
       await expectReplication(one, two, round);
     }
     one.machine.run('systemctl restart respd');
-    expect(one.send('--csv MGET a later')).toBe('"backed-up","second"');
+    expect(one.send('--csv MGET a later')).toBe('"backed-up","files"');
   },
 );
 
 test('pasted blocks leave the shell as it was, and a restore without a backup changes nothing', async () => {
   const { one } = await deploy();
   one.send('SET a live');
+  expect(() => one.machine.run(`set +e\n${BLOCKS.get('restore')}`)).toThrow();
   const output = one.machine.run(`set +e; umask 022\n${BLOCKS.get('back up')}umask`);
   expect(output).toMatch(/\n0?022\n$/);
-  expect(() => one.machine.run(`set +e\n${BLOCKS.get('restore')}`)).toThrow();
   expect(one.send('GET a')).toBe('live');
 });
 

@@ -189,15 +189,6 @@ async function deployGroup(): Promise<Host[]> {
   return hosts;
 }
 
-/** The four steps of production.md. */
-async function restore([master, ...replicas]: readonly Host[]): Promise<void> {
-  await master.follow('check the backup');
-  for (const replica of replicas) await replica.follow('stop the replica');
-  await master.follow('restore');
-  await expect.poll(() => master.run('sentinel MASTERS'), POLL).not.toContain('s_down');
-  await Promise.all(replicas.map((replica) => replica.follow('start the replica')));
-}
-
 describe.skipIf(lacks(LOOPBACK))('the guide to synchronous groups', () => {
   test('switches the mode on, off and on again under a client', async () => {
     const hosts = await deploy();
@@ -255,19 +246,21 @@ describe.skipIf(lacks(LOOPBACK))('the guide to synchronous groups', () => {
     await writer.expectAllKept();
   });
 
-  test('restores a backup, which the group would otherwise undo', async () => {
+  test('restores a backup, and undoes an exchange of files', async () => {
     const hosts = await deployGroup();
-    const [master] = hosts;
+    const [master, ...replicas] = hosts;
     await master.send('SET a backed-up');
     await master.follow('back up');
     await master.send('SET a wrong');
-    await restore(hosts);
-    expect(await master.send('GET a')).toBe('wrong');
-    expect(master.log).toMatch(/That data supersedes this server's.*restore a backup/);
+    for (const replica of replicas) await replica.run('systemctl stop respd');
+    const exchange = blocksOf('backups').get('exchange the files');
+    await master.run(`backup=$(ls /backup/*.rdb.gz)\n${exchange}`);
+    await expect.poll(() => master.run('sentinel MASTERS'), POLL).not.toContain('s_down');
+    for (const replica of replicas) await replica.run('systemctl start respd');
+    await expect.poll(() => master.log, POLL).toContain("That data supersedes this server's");
     await master.run('wait_for_group');
-    await switchOff(hosts);
-    await restore(hosts);
-    await switchOn(hosts, 'orders-2');
+    expect(await master.send('GET a')).toBe('wrong');
+    await master.follow('restore');
     for (const host of hosts) expect(await host.send('GET a')).toBe('backed-up');
     await master.follow('hand over');
     await master.follow('restart');

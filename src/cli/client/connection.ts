@@ -67,7 +67,10 @@ export function handshakeOf(options: ClientOptions): Handshake {
 }
 
 /** @throws HandshakeError at the first refusal; CommandError if the connection ends */
-export async function shakeHands(link: Link, handshake: Handshake): Promise<void> {
+export async function shakeHands(
+  link: Pick<Link, 'command' | 'isOpen'>,
+  handshake: Handshake,
+): Promise<void> {
   // The other commands may need the authentication that AUTH or HELLO provides.
   for (const name of ['auth', 'hello', 'select', 'client']) {
     const words = handshake.get(name);

@@ -8,7 +8,7 @@
 
 import type { Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
-import type { Link } from '../../server/network/link.js';
+import { encodeRequest } from '../../resp/encode-request.js';
 import { UsageError } from '../usage-error.js';
 
 const MAX_HEADER_BYTES = 4096;
@@ -22,9 +22,9 @@ export interface RdbDownload {
 }
 
 /** The connection is of no other use afterwards. @throws UsageError if the server refuses */
-export async function requestRdb(link: Link, socket: Socket): Promise<RdbDownload> {
+export async function requestRdb(socket: Socket): Promise<RdbDownload> {
   const input = takeOver(socket);
-  link.send(['SYNC']);
+  socket.write(encodeRequest('SYNC'));
   const header = await readHeader(input);
   const marker = /^\$EOF:(.{40})$/.exec(header)?.[1];
   if (marker !== undefined) return { length: undefined, body: untilMarker(input, marker) };
@@ -33,7 +33,7 @@ export async function requestRdb(link: Link, socket: Socket): Promise<RdbDownloa
   return { length, body: untilLength(input, length) };
 }
 
-/** Diverts the socket's input from the link's RESP parser, which would hold the whole file in memory. */
+/** Diverts the socket's input from its RESP parser, which would hold the whole file in memory. */
 function takeOver(socket: Socket): PassThrough {
   const input = new PassThrough();
   socket.removeAllListeners('data');

@@ -129,7 +129,9 @@ export class AofHistory {
   }
 
   private pass(seconds: number): void {
-    this.datedSeconds ||= this.hasUndatedWrites ? seconds : this.baseSeconds || seconds;
+    this.datedSeconds ||= this.hasUndatedWrites
+      ? seconds
+      : Math.min(this.baseSeconds || seconds, seconds);
     this.lastSeconds = seconds;
   }
 }

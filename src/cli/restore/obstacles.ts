@@ -7,7 +7,7 @@ import { quoteBytes } from '../../text/quote.js';
 import { UsageError } from '../usage-error.js';
 import { RESTORE_FLUSH } from './aof-history.js';
 import type { SourceData, Survey } from './source-data.js';
-import { errorOf, type Request, type Target } from './target.js';
+import type { Request, Target } from './target.js';
 
 /** Each limits the size of a payload. */
 const SIZE_LIMITS = ['proto-max-bulk-len', 'client-query-buffer-limit'];
@@ -57,10 +57,10 @@ async function expectPermission(target: Target, requests: readonly Request[]): P
 }
 
 async function expectAccepted(target: Target, request: Request, what: string): Promise<void> {
-  const error = errorOf(await target.request(request));
+  const reply = await target.request(request);
   // The flush makes room in a full server. `expectMemory` decides whether that is enough.
-  if (error !== undefined && !error.startsWith('OOM'))
-    throw new UsageError(`${target.address} refuses ${what}: ${error}`);
+  if (reply instanceof Error && !reply.message.startsWith('OOM'))
+    throw new UsageError(`${target.address} refuses ${what}: ${reply.message}`);
 }
 
 async function expectSize(target: Target, { largest }: Survey): Promise<void> {

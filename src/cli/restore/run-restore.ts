@@ -138,7 +138,7 @@ class Restore {
     const { keptSource, options, report } = this;
     using target = await this.connect();
     report.say(`Restoring. If it is interrupted, ${this.wayToRepeat}`);
-    const interrupt = (signal: string) => target.link.close(`Interrupted by ${signal}`);
+    const interrupt = (signal: string) => target.close(`Interrupted by ${signal}`);
     for (const name of SIGNALS) process.once(name, interrupt);
     this.hasBegun = true;
     try {

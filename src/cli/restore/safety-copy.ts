@@ -20,10 +20,9 @@ export async function savePresentData(
   path: string,
   { bar }: Report,
 ): Promise<number> {
-  const { link, socket } = target;
   await optional(target.command('REPLCONF', 'capa', 'eof'));
   await optional(target.command('REPLCONF', 'rdb-only', 1));
-  const { body, length } = await requestRdb(link, socket);
+  const { body, length } = await requestRdb(target.socket);
   const check = new RdbCheck({
     totalBytes: length,
     now: dateNow(),

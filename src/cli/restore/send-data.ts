@@ -7,8 +7,11 @@ import { keyList, keys } from '../client/transfer/transfer.js';
 import { RESTORE_FLUSH } from './aof-history.js';
 import type { Report } from './report.js';
 import type { SourceData } from './source-data.js';
-import { errorOf, type Request, type Target } from './target.js';
+import type { Request, Target } from './target.js';
 
+const RESTORE = Buffer.from('RESTORE');
+const ABSTTL = Buffer.from('ABSTTL');
+const REPLACE = Buffer.from('REPLACE');
 const MAX_EXAMPLES = 10;
 const REPLICA_WAIT_MS = 5000;
 /** What a merge leaves alone, and a key that has expired before its BLESS. */
@@ -16,6 +19,7 @@ const HARMLESS = /^(BUSYKEY|ERR Library '.*' already exists|ERR no such key)/;
 
 export class Sender {
   private restored = 0;
+  private readonly total: number;
   private failed = 0;
   private readonly failures: string[] = [];
 
@@ -24,7 +28,9 @@ export class Sender {
     private readonly data: SourceData,
     private readonly merges: boolean,
     private readonly report: Report,
-  ) {}
+  ) {
+    this.total = data.keyCount;
+  }
 
   /** @returns whether all data has arrived @throws CommandError if the restore has stopped half-way */
   async send(): Promise<boolean> {
@@ -50,20 +56,19 @@ export class Sender {
 
   private async sendKeys(db: Database): Promise<void> {
     const { data, report, target } = this;
-    const { keyCount } = data;
-    const flags = this.merges ? ['ABSTTL'] : ['ABSTTL', 'REPLACE'];
+    const flags = this.merges ? [ABSTTL] : [ABSTTL, REPLACE];
     const blessings: Request[] = [];
     await target.command('SELECT', db.index);
     await target.pipeline(
       data.keysOf(db),
-      ({ expiry, name, payload }) => ['RESTORE', name, expiry, payload, ...flags],
+      ({ expiry, name, payload }) => [RESTORE, name, expiry, payload, ...flags],
       (reply, { isBlessed, name }) => {
-        const error = errorOf(reply);
-        if (error === undefined) {
+        if (reply instanceof Error) this.fail(`${quoteBytes(name)} in database ${db.index}`, reply);
+        else {
           this.restored++;
           if (isBlessed) blessings.push(['BLESS', 'SET', name, 'NO-EVICT']);
-        } else this.fail(`${quoteBytes(name)} in database ${db.index}`, error);
-        report.bar.show(this.restored / keyCount);
+        }
+        report.bar.show(this.restored / this.total);
       },
     );
     await this.sendAll(blessings);
@@ -74,14 +79,13 @@ export class Sender {
       requests,
       (request) => request,
       (reply, [name]) => {
-        const error = errorOf(reply);
-        if (error !== undefined) this.fail(String(name), error);
+        if (reply instanceof Error) this.fail(String(name), reply);
       },
     );
   }
 
   /** One bad value must not keep the others out. An error such as READONLY or OOM would meet them all. */
-  private fail(what: string, message: string): void {
+  private fail(what: string, { message }: Error): void {
     if (HARMLESS.test(message)) return;
     const error = new CommandError(message);
     if (error.code !== 'ERR' && /^[A-Z]+$/.test(error.code)) throw error;
@@ -92,7 +96,7 @@ export class Sender {
     const { report, target } = this;
     const count = target.replicaCount;
     if (count === 0) return;
-    const done = await optional(target.link.command('WAIT', count, REPLICA_WAIT_MS));
+    const done = await optional(target.command('WAIT', count, REPLICA_WAIT_MS));
     if (done !== null && Number(done) < count)
       report.warn(`Only ${done} of ${count} replicas have confirmed the data so far.`);
   }

@@ -3,7 +3,7 @@ import type { Server } from '../../app/server.js';
 import { RdbType } from '../../formats/rdb/format.js';
 import { PayloadWriter, payloadVersion } from '../../formats/rdb/payload.js';
 import type { Database } from '../../keyspace/database.js';
-import { type Argument, replyOf } from '../../server/network/link.js';
+import type { Argument } from '../../server/network/link.js';
 import { keys } from '../client/transfer/transfer.js';
 import type { Report } from './report.js';
 import type { Target } from './target.js';
@@ -16,7 +16,7 @@ export interface SourceKey {
   readonly name: Buffer;
   readonly payload: Buffer;
   /** Unix ms; 0 for none. */
-  readonly expiry: bigint;
+  readonly expiry: bigint | 0;
   readonly isBlessed: boolean;
 }
 
@@ -78,7 +78,7 @@ export class SourceData {
       await target.pipeline(
         entriesOf(db),
         (e) => ['EXISTS', db.keyName(e)],
-        (reply, e) => replyOf(reply) === 1 && db.remove(e),
+        (reply, e) => reply === 1 && db.remove(e),
       );
     }
     return keyCount - this.keyCount;
@@ -105,7 +105,7 @@ export class SourceData {
       yield {
         name: db.keyName(e),
         payload: this.writer.write(db, e, false),
-        expiry: db.isVolatile(e) ? db.expiryExact(e) : 0n,
+        expiry: db.isVolatile(e) ? db.expiryExact(e) : 0,
         isBlessed: db.isBlessed(e),
       };
     }

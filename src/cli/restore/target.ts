@@ -1,20 +1,23 @@
 /**
  * A connection to the master that is restored. Each stage opens its own, because a server may close
- * one that is idle while a large source loads.
+ * one that is idle while a large source loads. It does not use Link, whose typed replies and promise
+ * for each request would take most of a restore's time.
  */
 import type { Socket } from 'node:net';
-import type { TypedReply } from '../../resp/reply-tagger.js';
+import { CommandWriter } from '../../formats/aof/command-writer.js';
+import { ChunkWriter } from '../../formats/rdb/chunk-writer.js';
 import {
   type Argument,
-  type Link,
+  argumentBytes,
+  CommandError,
   optional,
   type Reply,
-  replyOf,
 } from '../../server/network/link.js';
+import { RespClient } from '../../server/network/resp-client.js';
 import { type InfoFields, infoField, parseInfo } from '../../text/info-text.js';
 import { BATCH_BYTES } from '../../transfer/peer.js';
 import type { ClientOptions } from '../client/client-options.js';
-import { addressOf, openConnection } from '../client/connection.js';
+import { addressOf, dial, handshakeOf, shakeHands } from '../client/connection.js';
 import { SilenceWatch } from '../client/transfer/silence.js';
 import { UsageError } from '../usage-error.js';
 import type { Report } from './report.js';
@@ -24,10 +27,22 @@ const BATCH_REQUESTS = 2000;
 
 export type Request = readonly Argument[];
 
+/** The requests that have been sent together, and their replies so far. */
+interface Exchange {
+  readonly count: number;
+  readonly replies: Reply[];
+  resolve(replies: Reply[]): void;
+  reject(error: CommandError): void;
+}
+
+/** Its methods must be awaited one at a time. They throw a CommandError if the connection ends. */
 export class Target implements Disposable {
   readonly address: string;
-  link: Link = undefined!;
   socket: Socket = undefined!;
+  private client: RespClient | undefined = undefined;
+  private exchange: Exchange | undefined = undefined;
+  private end: CommandError | undefined = undefined;
+  private readonly writer = new CommandWriter(new ChunkWriter());
   private info: InfoFields = new Map();
   private readonly silence: SilenceWatch;
 
@@ -40,20 +55,25 @@ export class Target implements Disposable {
   static async open(options: ClientOptions, report: Report): Promise<Target> {
     const target = new Target(options, report);
     try {
-      await target.watch(target.connect(options));
+      await target.connect(options);
       target.expectMaster();
       return target;
     } catch (error) {
-      target[Symbol.dispose]();
+      target.close();
       throw error;
     }
   }
 
   private async connect(options: ClientOptions): Promise<void> {
-    const connection = await openConnection(options);
-    this.link = connection.link;
-    this.socket = connection.socket;
-    this.info = parseInfo(await this.link.text('INFO'));
+    await dial(options, (socket) => {
+      this.socket = socket;
+      this.client = new RespClient(() => socket, {
+        onReply: (reply) => this.onReply(reply),
+        onClose: (error) => this.close(error?.message),
+      });
+    });
+    await shakeHands(this, handshakeOf(options));
+    this.info = parseInfo(String(await this.command('INFO')));
   }
 
   private expectMaster(): void {
@@ -107,66 +127,85 @@ export class Target implements Disposable {
     return (reply as Buffer[] | null)?.[1]?.toString();
   }
 
+  get isOpen(): boolean {
+    return this.end === undefined;
+  }
+
   /** @returns the reply, even if it is an error */
-  request(request: Request): Promise<TypedReply> {
-    return this.watch(this.link.request(request));
+  async request(request: Request): Promise<Reply> {
+    this.encode(request);
+    return (await this.sendEncoded(1))[0]!;
   }
 
+  /** @throws CommandError for an error reply */
   async command(...args: Argument[]): Promise<Reply> {
-    return replyOf(await this.request(args));
-  }
-
-  /** Tells the user if the answer takes long. */
-  private watch<T>(answer: Promise<T>): Promise<T> {
-    return this.silence.watch(this.address, answer);
+    const reply = await this.request(args);
+    if (reply instanceof Error) throw new CommandError(reply.message);
+    return reply;
   }
 
   /**
-   * Sends a request for each item, in batches. One is prepared while the server runs the last, and is
-   * not sent if `onReply` has thrown.
+   * Sends a request for each item, in batches. The next batch is prepared while the server runs one, and
+   * is not sent if `onReply` has thrown.
    */
   async pipeline<Item>(
     items: Iterable<Item>,
     requestOf: (item: Item) => Request,
-    onReply: (reply: TypedReply, item: Item) => void,
+    onReply: (reply: Reply, item: Item) => void,
   ): Promise<void> {
     let running: Promise<void> | undefined;
-    for (const batch of batchesOf(items, requestOf)) {
+    let batch: Item[] = [];
+    const sendBatch = async () => {
+      const sent = batch;
+      batch = [];
       await running;
-      this.socket.cork();
-      const replies = Promise.all(batch.map(({ request }) => this.link.request(request)));
-      this.socket.uncork();
-      running = this.watch(replies).then((all) => {
-        for (const [i, reply] of all.entries()) onReply(reply, batch[i]!.item);
+      running = this.sendEncoded(sent.length).then((replies) => {
+        for (const [i, reply] of replies.entries()) onReply(reply, sent[i]!);
       });
+    };
+    for (const item of items) {
+      this.encode(requestOf(item));
+      if (batch.push(item) === BATCH_REQUESTS || this.writer.out.length >= BATCH_BYTES)
+        await sendBatch();
     }
+    if (batch.length > 0) await sendBatch();
     await running;
   }
 
-  [Symbol.dispose](): void {
+  private encode(request: Request): void {
+    const { writer } = this;
+    writer.count(request.length);
+    for (const word of request) {
+      if (typeof word === 'number') writer.integer(word);
+      else {
+        const bytes = argumentBytes(word);
+        writer.bulk(bytes, 0, bytes.length);
+      }
+    }
+  }
+
+  private sendEncoded(count: number): Promise<Reply[]> {
+    if (this.end !== undefined) return Promise.reject(this.end);
+    const { promise, reject, resolve } = Promise.withResolvers<Reply[]>();
+    this.exchange = { count, replies: [], resolve, reject };
+    this.client!.write(this.writer.out.take());
+    return this.silence.watch(this.address, promise);
+  }
+
+  private onReply(reply: Reply): void {
+    const { exchange } = this;
+    if (exchange !== undefined && exchange.replies.push(reply) === exchange.count)
+      exchange.resolve(exchange.replies);
+  }
+
+  close(reason = 'the connection has ended'): void {
+    this.end ??= new CommandError(`CLOSED ${reason}`);
     this.silence.close();
-    this.link?.close();
+    this.client?.close();
+    this.exchange?.reject(this.end);
   }
-}
 
-function* batchesOf<Item>(
-  items: Iterable<Item>,
-  requestOf: (item: Item) => Request,
-): Generator<{ item: Item; request: Request }[]> {
-  let batch = [];
-  let bytes = 0;
-  for (const item of items) {
-    const request = requestOf(item);
-    for (const word of request) if (typeof word === 'object') bytes += word.length;
-    if (batch.push({ item, request }) < BATCH_REQUESTS && bytes < BATCH_BYTES) continue;
-    yield batch;
-    batch = [];
-    bytes = 0;
+  [Symbol.dispose](): void {
+    this.close();
   }
-  yield batch;
-}
-
-/** The text of an error reply, or else undefined. */
-export function errorOf(reply: TypedReply): string | undefined {
-  return reply.type === 'error' ? String(reply.bytes) : undefined;
 }

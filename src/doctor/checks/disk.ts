@@ -82,7 +82,7 @@ export const DISK: readonly Check[] = [
       if (!(files > 0)) return;
       const message = 'The AOF differed from its checksums at startup: it is damaged or edited.';
       const cure =
-        'The server log names the bytes that differ. If the data there is right, or you have corrected it, send `BGREWRITEAOF`. Otherwise restore a backup.';
+        'The server log names the bytes that differ. If the data there is right, or you have corrected it, send `BGREWRITEAOF`. Otherwise restore a backup with `respd restore`.';
       yield found('warning', [message, cure], { files });
     },
   },
@@ -149,7 +149,7 @@ export const DISK: readonly Check[] = [
         const [name, bytes] = [placeOf(node, of) + suffix, Number(size)];
         const message = `${name} (${humanBytes(bytes)}) in ${placeOf(node, 'dir')} keeps ${holds}.`;
         const cure =
-          'If data is missing, move the copy to another disk, and restore it as the manual describes under "Side copies". Otherwise delete it.';
+          'If data is missing, move the copy to another disk, and give it to `respd restore`. Otherwise delete it.';
         yield found('notice', [message, cure], { name, bytes });
       }
     },

@@ -9,13 +9,13 @@ import { saveOutput } from '../save-output.js';
 import type { ToolContext } from './tool.js';
 
 export async function downloadRdb(context: ToolContext): Promise<number> {
-  const { link, options, socket, stdio } = context;
+  const { options, socket, stdio } = context;
   const { rdbFile } = options;
   await configure(context, 'capa', 'eof');
   await configure(context, 'rdb-only', '1');
   if (options.wantsFunctionsOnly && !(await configure(context, 'rdb-filter-only', 'functions')))
     throw new UsageError('Failed requesting functions only RDB from server, aborting');
-  const { body, length } = await requestRdb(link, socket);
+  const { body, length } = await requestRdb(socket);
   const amount =
     length !== undefined ? `${length} bytes` : 'bytes of bulk transfer until EOF marker';
   stdio.stderr.write(`SYNC sent to master, writing ${amount} to '${rdbFile}'\n`);
