@@ -87,7 +87,7 @@ describe('the shell commands of the manual', () => {
     expect(text).toContain('#TS:');
     writeFileSync(log, text.replace(/#TS:\d+/g, `#TS:${now - HOUR_SECONDS}`), 'latin1');
     appendFileSync(log, `#TS:${now}\r\n*1\r\n$8\r\nFLUSHALL\r\n`);
-    run('systemctl start respd');
+    run('rm /var/lib/respd/appendonlydir/*.incr.aof.sums; systemctl start respd');
     expect(run('respd cli DBSIZE')).toBe('0\n');
     block('point in time');
     expect(run('respd cli GET a')).toBe('before\n');

@@ -16,7 +16,7 @@ export interface SourceKey {
   readonly name: Buffer;
   readonly payload: Buffer;
   /** Unix ms; 0 for none. */
-  readonly expiry: bigint | 0;
+  readonly expiry: bigint;
   readonly isBlessed: boolean;
 }
 
@@ -105,7 +105,7 @@ export class SourceData {
       yield {
         name: db.keyName(e),
         payload: this.writer.write(db, e, false),
-        expiry: db.isVolatile(e) ? db.expiryExact(e) : 0,
+        expiry: db.isVolatile(e) ? db.expiryExact(e) : 0n,
         isBlessed: db.isBlessed(e),
       };
     }

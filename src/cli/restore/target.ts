@@ -24,6 +24,7 @@ import type { Report } from './report.js';
 
 /** A batch costs a durable server an fsync, so it is large. BATCH_BYTES limits it too. */
 const BATCH_REQUESTS = 2000;
+const CRLF = Buffer.from('\r\n');
 
 export type Request = readonly Argument[];
 
@@ -42,6 +43,8 @@ export class Target implements Disposable {
   private client: RespClient | undefined = undefined;
   private exchange: Exchange | undefined = undefined;
   private end: CommandError | undefined = undefined;
+  /** What is encoded before the bytes in `writer`. A large argument is a piece, so that it is not copied. */
+  private readonly pieces: Uint8Array[] = [];
   private readonly writer = new CommandWriter(new ChunkWriter());
   private info: InfoFields = new Map();
   private readonly silence: SilenceWatch;
@@ -165,8 +168,8 @@ export class Target implements Disposable {
     };
     for (const item of items) {
       this.encode(requestOf(item));
-      if (batch.push(item) === BATCH_REQUESTS || this.writer.out.length >= BATCH_BYTES)
-        await sendBatch();
+      const isLarge = this.pieces.length > 0 || this.writer.out.length >= BATCH_BYTES;
+      if (batch.push(item) === BATCH_REQUESTS || isLarge) await sendBatch();
     }
     if (batch.length > 0) await sendBatch();
     await running;
@@ -176,11 +179,9 @@ export class Target implements Disposable {
     const { writer } = this;
     writer.count(request.length);
     for (const word of request) {
-      if (typeof word === 'number') writer.integer(word);
-      else {
-        const bytes = argumentBytes(word);
-        writer.bulk(bytes, 0, bytes.length);
-      }
+      const bytes = argumentBytes(word);
+      if (bytes.length < BATCH_BYTES) writer.bulk(bytes, 0, bytes.length);
+      else this.pieces.push(writer.out.take(), Buffer.from(`$${bytes.length}\r\n`), bytes, CRLF);
     }
   }
 
@@ -188,7 +189,8 @@ export class Target implements Disposable {
     if (this.end !== undefined) return Promise.reject(this.end);
     const { promise, reject, resolve } = Promise.withResolvers<Reply[]>();
     this.exchange = { count, replies: [], resolve, reject };
-    this.client!.write(this.writer.out.take());
+    for (const piece of [...this.pieces.splice(0), this.writer.out.take()])
+      this.client!.write(piece);
     return this.silence.watch(this.address, promise);
   }
 
