@@ -12,7 +12,7 @@ export class AwakeClock {
   private tickedMs: number;
   private timer: TimerHandle | undefined = undefined;
 
-  constructor(private readonly parts: Pick<ElectionParts, 'clock' | 'config'>) {
+  constructor(private readonly parts: Pick<ElectionParts, 'clock' | 'config' | 'pauses'>) {
     this.tickedMs = parts.clock.monotonicNow();
   }
 
@@ -30,8 +30,10 @@ export class AwakeClock {
   }
 
   start(onTick: () => void): void {
-    const { clock } = this.parts;
+    const { clock, pauses } = this.parts;
     const tick = (): void => {
+      // A test has frozen this server, but not its process.
+      if (pauses.has('frozen')) return void this.start(onTick);
       this.awakeMs = this.nowMs;
       this.tickedMs = clock.monotonicNow();
       this.start(onTick);
