@@ -320,11 +320,13 @@ export class Election implements ShutdownGroup {
 
   /** Whether it serves, or acknowledges for a master that it hears. */
   get isInService(): boolean {
-    const { applier, link } = this.parts;
+    const { applier, history, link } = this.parts;
     const { asMaster, own } = this.member;
     if (this.port.route === undefined || this.report.condition === 'stuck') return false;
     if (asMaster !== undefined) return asMaster.serves;
-    return link.state === 'connected' && own.isIntact && applier.ackLimit > 0;
+    return (
+      link.state === 'connected' && own.isIntact && (applier.ackLimit > 0 || history.offset === 0)
+    );
   }
 
   /** Why it neither is a master nor follows one. */
