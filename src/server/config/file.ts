@@ -88,7 +88,7 @@ export interface FileExtras {
 }
 
 const INCLUDE_DEPTH_LIMIT = 32;
-const PORT = /^(tls-|http-)?port$/;
+const PORT = /^(tls-|http-|synchronous-)?port$/;
 const BAD_DIRECTIVE = 'Bad directive or wrong number of arguments';
 const UNBALANCED = 'Unbalanced quotes in configuration line';
 const ZERO_BYTE =
