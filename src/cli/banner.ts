@@ -7,6 +7,7 @@ import { RESPD_VERSION } from '../platform/version.js';
 import type { ServerApi } from '../server/api/server.js';
 import type { RunRequest } from '../server/config/command-line.js';
 import { valueText } from '../server/config/hints.js';
+import { elects } from '../server/config/types/group.js';
 import { reachableAt } from '../server/network/listeners.js';
 
 /** A package that npx or a script has started is usually not in the user's PATH. */
@@ -45,7 +46,7 @@ export function logMode({ config: { redisVersion, values }, log, mode }: ServerA
   }
 }
 
-/** Logs where the data is stored, and the `respd cli` command that connects. */
+/** Logs where the data is stored, a group's port for applications, and the `respd cli` command that connects. */
 export function logFirstSteps({ config: { values }, log, mode }: ServerApi): void {
   const files = [
     ...(values.appendonly ? [values.appenddirname] : []),
@@ -54,6 +55,11 @@ export function logFirstSteps({ config: { values }, log, mode }: ServerApi): voi
   if (files.length > 0) log.notice(`Data is saved in ${files.join(' and ')}`);
   else if (mode !== 'sentinel')
     log.notice('Persistence is off. Set save or appendonly to keep data across restarts.');
+  const groupPort = values['synchronous-port'];
+  if (elects(values) && groupPort !== 0)
+    log.notice(
+      `Applications connect to port ${groupPort} of any member${values['tls-port'] ? ', with TLS' : ''}. It leads to the master.`,
+    );
   log.notice(`To type commands: ${CLIENT_COMMAND} ${valueText(clientArguments(values))}`);
 }
 

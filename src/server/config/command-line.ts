@@ -175,7 +175,19 @@ export const HELP_TEXT = `Usage: respd [FILE] [--directive value ...] [-]
 FILE is a redis.conf. Any directive can be given as an option, which overrides the file.
 With "-" as the first or last argument, more directives are read from standard input.
 
-Options that Redis does not have:
+Common options:
+  --port PORT               6379 by default
+  --bind ADDRESS ...        listen only on these addresses
+  --requirepass PASSWORD    require a password, which clients on other machines need;
+                            --requirepass-file PATH reads it from a file
+  --dir DIRECTORY           where the data is saved; by default the working directory
+  --appendonly yes          log every write to disk, instead of only saving snapshots
+  --maxmemory SIZE          refuse writes above this size; see also --maxmemory-policy
+  --synchronous-members HOST HOST HOST
+                            run the same command on three machines, for automatic failover
+                            that loses no acknowledged write; applications use port 7379
+
+Other options, which Redis does not have:
   --port any                listen on a free port; also for --tls-port and --http-port
   --addresses-file PATH     once ready, write the addresses as JSON; "-" is standard output
   --exit-with-parent        shut down when the program that started the server ends
