@@ -13,8 +13,9 @@ const COMMENT_COLUMNS = 100;
 const FORMS = {
   diskless: 'without files',
   shared: 'with `joinServer`',
-  node: 'in a cluster or Sentinel deployment',
+  node: 'in a cluster, group or Sentinel deployment',
   embeddedCluster: 'in a cluster',
+  embeddedGroup: 'with `createGroup`',
 };
 
 /**

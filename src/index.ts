@@ -1,6 +1,6 @@
 /**
- * respd as a library: Redis-compatible servers, clusters and Sentinel deployments inside your own process,
- * for tests and tools.
+ * respd as a library: Redis-compatible servers, clusters, groups and Sentinel deployments inside your own
+ * process, for tests and tools.
  *
  *     import { createServer } from 'respd';
  *     const server = await createServer();
@@ -28,14 +28,17 @@ export type {
 } from './library/server-types.js';
 export { type SharedServerOptions, sharedServer } from './library/shared-server.js';
 
-// ---- Clusters and Sentinel deployments in this thread
+// ---- Clusters, groups and Sentinel deployments in this thread
 
 export { createCluster } from './library/deployments/cluster.js';
+export { createGroup } from './library/deployments/group.js';
 export { createSentinels } from './library/deployments/sentinels.js';
 export type {
   CreateClusterOptions,
+  CreateGroupOptions,
   CreateSentinelsOptions,
   RespdCluster,
+  RespdGroup,
   RespdNode,
   RespdSentinels,
   SlotMove,
@@ -45,17 +48,19 @@ export type {
 
 export { joinServer } from './testing/remote/join-server.js';
 export { setupTestServer } from './testing/remote/setup-test-server.js';
-export { spawnCluster, spawnSentinels, spawnServer } from './testing/remote/spawn.js';
+export { spawnCluster, spawnGroup, spawnSentinels, spawnServer } from './testing/remote/spawn.js';
 export type {
   Recording,
   SpawnedCluster,
   SpawnedDeployment,
+  SpawnedGroup,
   SpawnedNode,
   SpawnedSentinels,
   SpawnedServer,
   TestCluster,
   TestDeployment,
   TestFault,
+  TestGroup,
   TestSentinels,
   TestServer,
 } from './testing/remote/types.js';

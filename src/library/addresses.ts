@@ -21,10 +21,19 @@ function urlOf(server: Server): string {
   if (network === undefined && unixsocket) {
     return `unix://${unixsocket}${password && `?password=${password}`}`;
   }
-  const scheme = network?.kind === 'tls' ? 'rediss' : 'redis';
+  return tcpUrl(network?.kind === 'tls', password, network?.addresses ?? [], network?.port ?? 0);
+}
+
+/** The URL of `synchronous-port`, or ''. */
+export function groupUrlOf({ config: { values } }: Server): string {
+  const { bind, requirepass, 'synchronous-port': port, 'tls-port': tlsPort } = values;
+  return port === 0 ? '' : tcpUrl(tlsPort !== 0, encodeURIComponent(requirepass), bind, port);
+}
+
+function tcpUrl(isTls: boolean, password: string, bind: readonly string[], port: number): string {
   // redis-cli sends an empty user name as it is.
   const login = password && `default:${password}@`;
-  return `${scheme}://${login}${urlHost(network?.addresses ?? [])}:${network?.port ?? 0}`;
+  return `${isTls ? 'rediss' : 'redis'}://${login}${urlHost(bind)}:${port}`;
 }
 
 export function urlHost(bind: readonly string[]): string {

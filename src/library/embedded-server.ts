@@ -18,8 +18,9 @@ import { isWebUi } from '../server/api/emulation.js';
 import type { StreamReadersApi } from '../server/api/stream-readers.js';
 import type { MovableClock } from '../server/clock/clock.js';
 import { JumpingClock } from '../server/clock/jumping-clock.js';
+import { elects } from '../server/config/types/group.js';
 import type { HttpPort } from '../web/http-port.js';
-import { type Addresses, addressesOf, urlHost } from './addresses.js';
+import { type Addresses, addressesOf, groupUrlOf, urlHost } from './addresses.js';
 import { advance, periodOf } from './advance.js';
 import { countClients, isPeer } from './client-counts.js';
 import { DataFolder } from './data-folder.js';
@@ -34,7 +35,7 @@ import { heldCommandsRun, Interception } from './helpers/interception.js';
 import { moveDate, movesDate, takeDateBack } from './helpers/moved-date.js';
 import { StreamReaders } from './helpers/stream-readers.js';
 import { keepAwake } from './keep-awake.js';
-import { hasFiles, PORTS, type StartOptions, writerOf } from './own-options.js';
+import { hasFiles, isOn, PORTS, type StartOptions, writerOf } from './own-options.js';
 import { temporaryCertificateOf } from './preparation.js';
 import type {
   AdvanceOptions,
@@ -138,6 +139,10 @@ export class EmbeddedServer implements RespdServer {
     return this.addresses.url;
   }
 
+  get groupUrl(): string {
+    return groupUrlOf(this.core);
+  }
+
   /** The URL of the web UI, or ''. */
   get webUrl(): string {
     const { core, httpPort } = this;
@@ -233,6 +238,13 @@ export class EmbeddedServer implements RespdServer {
     this.options = { ...this.options };
     for (const name of [...PORTS, 'cluster-port'] as const)
       this.options[name] = values[name] || undefined;
+    // Its default follows `port`, which is fixed from here on.
+    if (elects(values)) this.options['synchronous-port'] ??= 0;
+  }
+
+  /** Changes the options from the next restart on. */
+  amend(options: StartOptions): void {
+    this.options = { ...this.options, ...options };
   }
 
   begin(): void {
@@ -391,8 +403,8 @@ export class EmbeddedServer implements RespdServer {
     const { cluster, config } = killed;
     const carriesData = isKept && this.holdsData;
     if (carriesData && isHalfDone(killed)) throw new Error(HALF_DONE);
-    const replicaof = cluster === undefined ? config.values.replicaof : null;
-    this.options = { ...this.options, replicaof };
+    const isElecting = elects(config.values) || isOn(this.options['synchronous-members']);
+    this.amend({ replicaof: cluster !== undefined || isElecting ? null : config.values.replicaof });
     try {
       await this.boot();
       if (!hasFiles(this.options)) carryConfiguration(killed, this.core);
@@ -515,6 +527,7 @@ function carryData(killed: Server, to: DirectCommands): void {
   const before = killed.replication.member;
   if (member === undefined || before?.group.name !== member.group.name) return;
   const { id, isIntact, position, promise } = before.own;
+  member.group = before.group;
   Object.assign(member.own, {
     id,
     promise,

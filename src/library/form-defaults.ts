@@ -19,10 +19,12 @@ export const FORM_DEFAULTS = {
   /** `respd run --dir` and `joinServer`. */
   shared: { appendonly: true, logfile: 'respd.log' },
   testControls: { port: 6379, loglevel: 'notice' },
-  /** A data node of any cluster or Sentinel deployment. */
+  /** A data node of any cluster, group or Sentinel deployment. */
   node: { 'repl-ping-replica-period': 1 },
   /** A cluster in one process. */
   embeddedCluster: { 'cluster-one-host': true, 'cluster-node-timeout': 2000 },
+  /** A synchronous group in one process. */
+  embeddedGroup: { 'synchronous-port': 'any', 'synchronous-failover-timeout': 1000 },
   /** `respd cluster`, and what `--dir` adds to it. */
   cluster: { 'cluster-one-host': true, 'cluster-node-timeout': 5000 },
   storedCluster: { appendonly: true, save: undefined },

@@ -9,8 +9,8 @@ import type { CallerLog } from './caller-log.js';
 import type { Word } from './server-types.js';
 
 /**
- * Options of `createServer`: every redis.conf directive by name, and those below. Set `port`, `tls-port` or
- * `http-port` to `'any'` for a free port. An option that is `undefined` counts as not given.
+ * Options of `createServer`: every redis.conf directive by name, and those below. Set `port`, `tls-port`, `http-port`
+ * or `synchronous-port` to `'any'` for a free port. An option that is `undefined` counts as not given.
  */
 export interface CreateServerOptions extends DirectiveOptions {
   /** The TCP port. `'any'` or 0 picks a free one. Default: `'any'`, or no port with `unixsocket` or `tls-port`. */
@@ -84,7 +84,7 @@ export type DataValue =
   | ReadonlySet<Word>
   | ReadonlyMap<Word, number>;
 
-export const PORTS = ['port', 'tls-port', 'http-port'] as const;
+export const PORTS = ['port', 'tls-port', 'http-port', 'synchronous-port'] as const;
 
 /** Giving any of these directives turns on loading from files. */
 export const FILE_DIRECTIVES = ['dir', 'dbfilename', 'save', 'appendonly'] as const;

@@ -23,6 +23,8 @@ export interface RespdServer extends AsyncDisposable {
    * `rediss://` if the server has only a TLS port, and with `unix://` if it has only a Unix socket.
    */
   readonly url: string;
+  /** Like `url`, for `synchronous-port`, which leads to the master of the server's group. '' without that port. */
+  readonly groupUrl: string;
   /** The path of the CA certificate that clients can verify the server with, or '' if there is none. */
   readonly caFile: string;
   /**

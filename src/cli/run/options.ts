@@ -40,6 +40,8 @@ Both have the command RESPD, for the clock, faults and resets: send RESPD HELP.
   --start-ms N             the Unix time in milliseconds at which a manual clock starts
   --ui                     serve the web UI on a free port, and print its address
   --cluster                a cluster (--masters 3, --replicas 1); sets REDIS_CLUSTER_NODES
+  --group                  three members that elect their master, and lose no acknowledged
+                           write; REDIS_URL works whichever member is killed
   --sentinels [3]          Sentinels with a master (--replicas 2, --name mymaster);
                            sets REDIS_SENTINELS and REDIS_SENTINEL_NAME
   --synchronous            with --sentinels: the master and up to two replicas form a
@@ -63,6 +65,7 @@ Examples:
 const FLAGS = [
   'ui',
   'cluster',
+  'group',
   'synchronous',
   'tls',
   'private',
@@ -73,7 +76,7 @@ const FLAGS = [
 const DEPLOYMENT_OPTIONS: Readonly<Record<string, readonly Plan['kind'][]>> = {
   masters: ['cluster'],
   replicas: ['cluster', 'sentinels'],
-  name: ['sentinels'],
+  name: ['group', 'sentinels'],
   synchronous: ['sentinels'],
 };
 const OWN = [
@@ -98,10 +101,10 @@ export function parseRunOptions(args: readonly string[]): RunOptions {
   const file = args[0]?.startsWith('-') === false ? resolve(args[0]) : undefined;
   const list = new OptionList(args.slice(file ? 1 : 0), 'respd run');
   const has = (name: string) => list.text(name) !== undefined;
-  const { directives, warnings } = readDirectives(file, list, has('cluster') || has('sentinels'));
+  const [kind = 'server', otherKind] = (['cluster', 'group', 'sentinels'] as const).filter(has);
+  const { directives, warnings } = readDirectives(file, list, kind !== 'server');
   for (const option of list.all) checkOption(option);
-  if (has('cluster') && has('sentinels')) throw new UsageError('Choose --cluster or --sentinels.');
-  const kind = (['cluster', 'sentinels'] as const).find(has) ?? 'server';
+  if (otherKind !== undefined) throw new UsageError(`Choose --${kind} or --${otherKind}.`);
   for (const [name, kinds] of Object.entries(DEPLOYMENT_OPTIONS)) {
     if (has(name) && !kinds.includes(kind))
       throw new UsageError(`--${name} needs --${kinds.join(' or --')}.`);

@@ -1,6 +1,6 @@
 /**
- * The base class of clusters and Sentinel deployments: several servers in one process. It owns the
- * connections between the nodes, advances their clocks together, and injects faults (kill, pause,
+ * The base class of clusters, groups and Sentinel deployments: several servers in one process. It owns
+ * the connections between the nodes, advances their clocks together, and injects faults (kill, pause,
  * partition).
  */
 import { dateNow } from '../../platform/timers.js';
@@ -76,8 +76,15 @@ export abstract class Deployment implements RespdDeployment {
     if (given['synchronous-group']) {
       throw new ConfigError(
         'CONFLICT',
-        'all nodes would have the same seat. Use `synchronous: true` of createSentinels, or `respd run --sentinels --synchronous`',
+        'all nodes would have the same seat. Use createGroup or `respd run --group`, or under Sentinels `synchronous: true`',
         { directive: 'synchronous-group' },
+      );
+    }
+    if (isOn(given['synchronous-members'])) {
+      throw new ConfigError(
+        'CONFLICT',
+        'createGroup and `respd run --group` make the list themselves, and other nodes cannot have one',
+        { directive: 'synchronous-members' },
       );
     }
     const usesTls = Boolean(given['tls-port']) && given.port === undefined;

@@ -1,4 +1,4 @@
-/** One node of a cluster or Sentinel deployment: a server with a name, a role and its place in the network. */
+/** One node of a cluster, group or Sentinel deployment: a server with a name, a role and its place in the network. */
 import type { Server } from '../../app/server.js';
 import { reachableAt } from '../../server/network/listeners.js';
 import { bracketed } from '../../text/host-port.js';

@@ -1,4 +1,4 @@
-/** The option `synchronous` of `createSentinels`: which nodes form the group, and when it has settled. */
+/** Which nodes of `createSentinels` form a synchronous group, and when such a group, or that of `createGroup`, has settled. */
 import { expect, type StartOptions } from '../own-options.js';
 import type { Member } from './member.js';
 

@@ -1,4 +1,4 @@
-/** The public types of `createCluster` and `createSentinels`: their options and results. */
+/** The public types of `createCluster`, `createGroup` and `createSentinels`: their options and results. */
 import type { CreateServerOptions } from '../own-options.js';
 import type { AdvanceOptions, RespdServer } from '../server-types.js';
 
@@ -36,7 +36,17 @@ export interface CreateSentinelsOptions extends CreateServerOptions {
   synchronous?: boolean | undefined;
 }
 
-/** One node of a cluster or Sentinel deployment. */
+/**
+ * Options of `createGroup`. The options of `createServer` apply to every member, except those for persistence,
+ * `unixsocket`, `replicaof`, `synchronous-members`, `synchronous-group` and `clock: 'date'`. A fixed `port` is
+ * that of the group's `url`, and the members have the next three.
+ */
+export interface CreateGroupOptions extends CreateServerOptions {
+  /** The master name that Sentinel clients ask for. Default: 'mymaster'. */
+  name?: string | undefined;
+}
+
+/** One node of a cluster, group or Sentinel deployment. */
 export interface RespdNode {
   /** The prefix of the node's log lines, such as `node 1` or `sentinel 2`. */
   readonly name: string;
@@ -50,13 +60,13 @@ export interface RespdNode {
 }
 
 /**
- * The members that clusters and Sentinel deployments share. With a manual clock, methods that wait for the
- * nodes advance the clock as far as needed.
+ * The members that clusters, groups and Sentinel deployments share. With a manual clock, methods that wait for
+ * the nodes advance the clock as far as needed.
  */
 export interface RespdDeployment extends AsyncDisposable {
   /** All nodes, including Sentinels and killed nodes. */
   readonly nodes: readonly RespdNode[];
-  /** The seed addresses for a client: all nodes of a cluster, or the Sentinels. */
+  /** The seed addresses for a client: all nodes of a cluster or group, or the Sentinels. */
   readonly addresses: { host: string; port: number }[];
   /** Stops the node. Its connections and ports close. */
   kill(node: RespdNode): Promise<void>;
@@ -132,6 +142,29 @@ export interface SlotMove {
   move(...keys: string[]): Promise<void>;
   /** Migrates the remaining keys and assigns the slot to the target. Clients then get MOVED. */
   finish(): Promise<void>;
+}
+
+/** A synchronous group that elects its master, in this process: the result of `createGroup`. */
+export interface RespdGroup extends RespdDeployment {
+  /**
+   * The URL for clients, including the `requirepass` password. It leads to the master through a member that is
+   * running, so it keeps working whichever single member is killed. `server.groupUrl` of a node names one member.
+   */
+  readonly url: string;
+  /** The port of `url`. */
+  readonly port: number;
+  /** The master name for Sentinel clients, which take `addresses` as their Sentinels. */
+  readonly name: string;
+  /** The member that was elected last. */
+  readonly master: RespdNode;
+  /** The other two members. */
+  readonly replicas: readonly RespdNode[];
+  /**
+   * Has the master hand over to another member. If it is unreachable, waits for the election.
+   * @returns the new master, once the group has settled
+   * @throws Error if fewer than two members are running and reach each other
+   */
+  failover(): Promise<RespdNode>;
 }
 
 /** A master, its replicas and their Sentinels in this process: the result of `createSentinels`. */

@@ -55,7 +55,7 @@ export class Request {
 
   get deployment(): NonNullable<Controller['deployment']> {
     const { deployment } = this.controller;
-    if (deployment === undefined) throw new Error('This needs a cluster or Sentinels.');
+    if (deployment === undefined) throw new Error('This needs a cluster, a group or Sentinels.');
     return deployment;
   }
 

@@ -9,6 +9,7 @@
  *   test has left open sees no error.
  */
 import { performance } from 'node:perf_hooks';
+import type { RespdGroup } from '../../library/deployments/types.js';
 import type { ServerContext } from '../../library/embedded-boot.js';
 import { keepAwake } from '../../library/keep-awake.js';
 import { PORTS, writerOf } from '../../library/own-options.js';
@@ -74,12 +75,14 @@ export class ControlledServer implements ControlOwner, RunServer {
     try {
       this.descriptor = {
         ...addressesOf(servers[0]!),
+        ...(deployment && 'url' in deployment && groupAddresses(deployment)),
         webUrl: servers[0]!.webUrl,
         clock: plan.options.clock,
         controlPort: await port.listen(),
         secret: port.secret,
         nodes: deployment?.nodes.map(({ host, name, port, server }) => ({
           ...addressesOf(server),
+          groupUrl: server.groupUrl,
           host,
           name,
           port,
@@ -204,6 +207,10 @@ export class ControlledServer implements ControlOwner, RunServer {
     const isGone = this.plan.isShared !== undefined && servers[0]!.core.directory.isDeleted;
     return isGone ? servers[0]!.destroy() : target.close();
   }
+}
+
+function groupAddresses({ port, url }: RespdGroup): Partial<Descriptor> {
+  return { isGroup: true, url, port, tlsPort: url.startsWith('rediss:') ? port : 0 };
 }
 
 function addressesOf({ caFile, httpPort, port, tlsPort, url }: RespdServer): ServerAddresses {

@@ -1,13 +1,16 @@
 /**
- * What the test controls act on: one server, a cluster or a Sentinel deployment, with the faults,
+ * What the test controls act on: one server, a cluster, a group or a Sentinel deployment, with the faults,
  * snapshots, recordings and slot migrations that clients refer to.
  */
 import type { LocalCluster } from '../../library/deployments/cluster.js';
+import type { LocalGroup } from '../../library/deployments/group.js';
 import type { LocalSentinels } from '../../library/deployments/sentinels.js';
 import type { SlotMove } from '../../library/deployments/types.js';
 import type { EmbeddedServer } from '../../library/embedded-server.js';
 import type { DataCopy } from '../../library/helpers/data-copy.js';
 import type { Fault } from '../../library/server-types.js';
+
+type LocalDeployment = LocalCluster | LocalGroup | LocalSentinels;
 
 /** Values under increasing IDs. */
 class Registry<Value> extends Map<number, Value> {
@@ -31,9 +34,9 @@ export class Controller {
   readonly slotMoves = new Registry<SlotMove>();
   private readonly faults = new Registry<Fault[]>();
 
-  constructor(readonly target: EmbeddedServer | LocalCluster | LocalSentinels) {}
+  constructor(readonly target: EmbeddedServer | LocalDeployment) {}
 
-  get deployment(): LocalCluster | LocalSentinels | undefined {
+  get deployment(): LocalDeployment | undefined {
     return 'nodes' in this.target ? this.target : undefined;
   }
 

@@ -1,4 +1,4 @@
-/** The subcommands of RESPD for clusters and Sentinel deployments. They identify a node by its port. */
+/** The subcommands of RESPD for clusters, groups and Sentinel deployments. They identify a node by its port. */
 import type { RespdCluster, RespdNode } from '../../library/deployments/types.js';
 import { type Control, NODE, type Request } from './control.js';
 
@@ -11,7 +11,7 @@ export const DEPLOYMENT_CONTROLS: readonly Control[] = [
   },
   {
     syntax: 'MASTER [keyname]',
-    summary: "Returns the port of a key's master in a cluster, or of the Sentinels' master.",
+    summary: "Returns the port of a key's master in a cluster, or else of the only master.",
     parse(request) {
       const { deployment } = request;
       const master =

@@ -3,6 +3,7 @@
 import { startServer } from '../../library/create-server.js';
 import { DataFolder } from '../../library/data-folder.js';
 import { startCluster } from '../../library/deployments/cluster.js';
+import { startGroup } from '../../library/deployments/group.js';
 import { startSentinels } from '../../library/deployments/sentinels.js';
 import type { ServerContext } from '../../library/embedded-boot.js';
 import { onDemand } from '../../platform/on-demand.js';
@@ -13,6 +14,7 @@ import { Controller } from './controller.js';
 export async function startTarget(plan: Plan, context: ServerContext): Promise<Controller> {
   const { dataFileRuns, hasCommand = false, isShared, kind, options } = plan;
   if (kind === 'cluster') return new Controller(await onDemand(startCluster)(options, context));
+  if (kind === 'group') return new Controller(await onDemand(startGroup)(options, context));
   if (kind === 'sentinels') {
     const sentinels = await onDemand(startSentinels)(options, context);
     sentinels.failsBack = hasCommand;

@@ -1,11 +1,17 @@
-/** The handles to a cluster or Sentinel deployment in another thread or process. */
+/** The handles to a cluster, group or Sentinel deployment in another thread or process. */
 
 import type { RawReply } from '../../library/helpers/call-values.js';
 import { inspectAs, shownAddresses } from '../../library/summaries.js';
 import { bracketed } from '../../text/host-port.js';
 import type { Descriptor } from './descriptor.js';
 import { dataControls, done, keywords, nodeControls, type Send, senderTo } from './handle.js';
-import type { SpawnedNode, TestCluster, TestDeployment, TestSentinels } from './types.js';
+import type {
+  SpawnedNode,
+  TestCluster,
+  TestDeployment,
+  TestGroup,
+  TestSentinels,
+} from './types.js';
 
 /** @param owner identifies the deployment's jumps of `Date` */
 export function clusterHandle(descriptor: Descriptor, owner: unknown): TestCluster {
@@ -37,6 +43,13 @@ export function sentinelsHandle(descriptor: Descriptor, owner: unknown): TestSen
   };
   const { name, nodes } = sentinels;
   return inspectAs(sentinels, 'TestSentinels', () => ({ name, nodes: nodes.map(summaryOf) }));
+}
+
+export function groupHandle(descriptor: Descriptor, owner: unknown): TestGroup {
+  const { port, url } = descriptor;
+  const group = { ...sentinelsHandle(descriptor, owner), port, url };
+  const { name, nodes } = group;
+  return inspectAs(group, 'TestGroup', () => ({ name, port, nodes: nodes.map(summaryOf) }));
 }
 
 /** A node's role and state are not known without a request. */

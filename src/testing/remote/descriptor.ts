@@ -22,7 +22,7 @@ Or start any runner with: respd run -- COMMAND
 If this is a global setup, load the application inside its function, so that it connects after respd's setup.`;
 
 export interface Plan {
-  readonly kind: 'server' | 'cluster' | 'sentinels';
+  readonly kind: 'server' | 'cluster' | 'group' | 'sentinels';
   readonly options: CreateClusterOptions & CreateSentinelsOptions;
   /** Whether the servers have the RESPD command on their own ports too. */
   readonly hasCommand?: boolean;
@@ -34,7 +34,7 @@ export interface Plan {
 
 export type ServerAddresses = Pick<RespdServer, 'url' | 'port' | 'tlsPort' | 'httpPort' | 'caFile'>;
 
-/** For a deployment, the addresses are those of its first master. */
+/** For a deployment, the addresses are those of its first master. A group has an address of its own. */
 export interface Descriptor extends ServerAddresses {
   /** The URL of the web UI, or ''. */
   readonly webUrl: string;
@@ -42,11 +42,12 @@ export interface Descriptor extends ServerAddresses {
   readonly clock?: string | undefined;
   readonly controlPort: number;
   readonly secret: string;
-  readonly nodes?: readonly (ServerAddresses & { readonly host: string; readonly name: string })[];
-  /** The nodes of a cluster, or the Sentinels. */
+  readonly nodes?: readonly (ServerAddresses & Record<'groupUrl' | 'host' | 'name', string>)[];
+  /** The nodes of a cluster or group, or the Sentinels. */
   readonly addresses?: { host: string; port: number }[];
-  /** Set for Sentinels. */
+  /** Set for Sentinels, and for a group. */
   readonly masterName?: string;
+  readonly isGroup?: true;
 }
 
 /** A controlled server in any thread or process, as its owner or one of its users sees it. */
@@ -85,8 +86,10 @@ export function testVariables(descriptor: Descriptor): Variables {
 
 /** The TCP ports on which the server, or the nodes of the deployment, serve clients. */
 export function clientPorts(descriptor: Descriptor): number[] {
-  const servers = descriptor.nodes ?? [descriptor];
-  return servers.flatMap(({ port, tlsPort }) => [port, tlsPort]).filter((port) => port !== 0);
+  const { nodes = [] } = descriptor;
+  const ports = [descriptor, ...nodes].flatMap(({ port, tlsPort }) => [port, tlsPort]);
+  const ofGroup = nodes.map(({ groupUrl }) => Number(groupUrl.split(':').at(-1)));
+  return [...new Set([...ports, ...ofGroup])].filter((port) => port !== 0);
 }
 
 /** @returns undefined if no setup has run */

@@ -1,18 +1,19 @@
-/** `spawnServer`, `spawnCluster` and `spawnSentinels`: hosts in threads of their own, and the handles to them. */
+/** `spawnServer` and the other `spawn…` functions: hosts in threads of their own, and the handles to them. */
 
 import type {
   CreateClusterOptions,
+  CreateGroupOptions,
   CreateSentinelsOptions,
 } from '../../library/deployments/types.js';
 import { takeDateBack } from '../../library/helpers/moved-date.js';
 import type { CreateServerOptions } from '../../library/own-options.js';
 import { inspectAs, shownAddresses } from '../../library/summaries.js';
 import { markOwnPorts } from '../../platform/connect-hooks.js';
-import { clusterHandle, sentinelsHandle } from './deployment-handles.js';
+import { clusterHandle, groupHandle, sentinelsHandle } from './deployment-handles.js';
 import { clientPorts, type Hosted } from './descriptor.js';
 import { serverHandle } from './handle.js';
 import { startThread } from './thread.js';
-import type { SpawnedCluster, SpawnedSentinels, SpawnedServer } from './types.js';
+import type { SpawnedCluster, SpawnedGroup, SpawnedSentinels, SpawnedServer } from './types.js';
 
 /**
  * Like `createServer`, but the server runs in a thread of its own, so it answers while this one is busy or
@@ -43,6 +44,12 @@ function lifetimeOf(hosted: Hosted): Pick<SpawnedServer, 'close' | typeof Symbol
 export async function spawnCluster(options: CreateClusterOptions = {}): Promise<SpawnedCluster> {
   const hosted = await startThread({ kind: 'cluster', options });
   return Object.assign(clusterHandle(hosted.descriptor, hosted), lifetimeOf(hosted));
+}
+
+/** Like `createGroup`, in a thread of its own. */
+export async function spawnGroup(options: CreateGroupOptions = {}): Promise<SpawnedGroup> {
+  const hosted = await startThread({ kind: 'group', options });
+  return Object.assign(groupHandle(hosted.descriptor, hosted), lifetimeOf(hosted));
 }
 
 /** Like `createSentinels`, in a thread of its own. */

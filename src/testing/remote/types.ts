@@ -85,17 +85,19 @@ export interface SpawnedServer extends TestServer, AsyncDisposable {
   close(): Promise<void>;
 }
 
-/** One node of a spawned cluster or Sentinel deployment. */
+/** One node of a spawned cluster, group or Sentinel deployment. */
 export interface SpawnedNode extends Omit<TestServer, keyof DataControls> {
   readonly name: string;
   readonly host: string;
+  /** The URL of its `synchronous-port`, or ''. */
+  readonly groupUrl: string;
   status(): Promise<Pick<RespdNode, 'role' | 'state'>>;
 }
 
-/** The members that the handles to clusters and Sentinels share. They behave as those of `RespdCluster`. */
+/** The members that the handles to clusters, groups and Sentinels share. They behave as those of `RespdCluster`. */
 export interface TestDeployment extends DataControls {
   readonly nodes: readonly SpawnedNode[];
-  /** The seed addresses for a client: all nodes of a cluster, or the Sentinels. */
+  /** The seed addresses for a client: all nodes of a cluster or group, or the Sentinels. */
   readonly addresses: { host: string; port: number }[];
   cut(some: readonly SpawnedNode[], others?: readonly SpawnedNode[]): Promise<void>;
   heal(): Promise<void>;
@@ -119,6 +121,14 @@ export interface TestSentinels extends TestDeployment {
   failover(): Promise<SpawnedNode>;
 }
 
+/** The result of `currentGroup`. Sentinel clients take its members as their Sentinels. */
+export interface TestGroup extends TestSentinels {
+  /** The URL for clients, which keeps working whichever single member is killed. */
+  readonly url: string;
+  /** The port of `url`. */
+  readonly port: number;
+}
+
 /** A deployment that its handle has started, and can close. */
 export interface SpawnedDeployment extends TestDeployment, AsyncDisposable {
   close(): Promise<void>;
@@ -126,6 +136,9 @@ export interface SpawnedDeployment extends TestDeployment, AsyncDisposable {
 
 /** The result of `spawnCluster`. */
 export interface SpawnedCluster extends TestCluster, SpawnedDeployment {}
+
+/** The result of `spawnGroup`. */
+export interface SpawnedGroup extends TestGroup, SpawnedDeployment {}
 
 /** The result of `spawnSentinels`. */
 export interface SpawnedSentinels extends TestSentinels, SpawnedDeployment {}

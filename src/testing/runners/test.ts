@@ -2,13 +2,13 @@
 
 import { SETUP_SERVER } from '../../library/helpers/moved-date.js';
 import { guardConnections } from '../remote/connection-guard.js';
-import { clusterHandle, sentinelsHandle } from '../remote/deployment-handles.js';
+import { clusterHandle, groupHandle, sentinelsHandle } from '../remote/deployment-handles.js';
 import { currentDescriptor, descriptorOfSetup } from '../remote/descriptor.js';
 import { serverHandle } from '../remote/handle.js';
-import type { TestCluster, TestSentinels, TestServer } from '../remote/types.js';
+import type { TestCluster, TestGroup, TestSentinels, TestServer } from '../remote/types.js';
 
-export { spawnCluster, spawnSentinels, spawnServer } from '../remote/spawn.js';
-export type { TestCluster, TestSentinels, TestServer };
+export { spawnCluster, spawnGroup, spawnSentinels, spawnServer } from '../remote/spawn.js';
+export type { TestCluster, TestGroup, TestSentinels, TestServer };
 
 if (descriptorOfSetup() !== undefined) guardConnections();
 
@@ -16,6 +16,7 @@ if (descriptorOfSetup() !== undefined) guardConnections();
 export const server: TestServer = serverHandle(currentDescriptor, SETUP_SERVER);
 
 let cluster: TestCluster | undefined;
+let group: TestGroup | undefined;
 let sentinels: TestSentinels | undefined;
 
 /** Returns the handle to the cluster of `respd run --cluster`. */
@@ -27,10 +28,19 @@ export function currentCluster(): TestCluster {
   return cluster;
 }
 
+/** Returns the handle to the synchronous group of `respd run --group`. */
+export function currentGroup(): TestGroup {
+  const descriptor = currentDescriptor();
+  if (!descriptor.isGroup) throw notStarted('group', '--group');
+  group ??= groupHandle(descriptor, SETUP_SERVER);
+  return group;
+}
+
 /** Returns the handle to the deployment of `respd run --sentinels`. */
 export function currentSentinels(): TestSentinels {
   const descriptor = currentDescriptor();
-  if (descriptor.masterName === undefined) throw notStarted('Sentinels', '--sentinels');
+  if (descriptor.masterName === undefined || descriptor.isGroup)
+    throw notStarted('Sentinels', '--sentinels');
   sentinels ??= sentinelsHandle(descriptor, SETUP_SERVER);
   return sentinels;
 }
