@@ -10,13 +10,14 @@ import { DISK } from './checks/disk.js';
 import { FAILURES } from './checks/failures.js';
 import { FULL_SYNCS } from './checks/full-syncs.js';
 import { GROUP } from './checks/group.js';
+import { GROUP_ELECTION } from './checks/group-election.js';
 import { GROUP_SETTINGS } from './checks/group-settings.js';
 import { GROUP_SETUP } from './checks/group-setup.js';
 import { LOAD } from './checks/load.js';
 import { MEMORY } from './checks/memory.js';
 import { REPLICATION } from './checks/replication.js';
 import { SENTINEL } from './checks/sentinel.js';
-import { isMember } from './group-views.js';
+import { isElecting, isMember } from './group-views.js';
 import { type Failure, Reading, Unread } from './reading.js';
 import type { DoctorReport, Finding, Severity, Skipped } from './report.js';
 import { survivalOf } from './survival.js';
@@ -26,6 +27,7 @@ const CHECKS = [
   MEMORY,
   CLUSTER,
   GROUP,
+  GROUP_ELECTION,
   GROUP_SETUP,
   GROUP_SETTINGS,
   SENTINEL,
@@ -82,7 +84,9 @@ function subjectsOf({ on }: Check, nodes: readonly Reading[]): Reading[] {
 function withRestartRule(found: Found, node: Reading): Found {
   if (!isMember(node) || !found.cure.includes('`SHUTDOWN')) return found;
   const others = node.number('group_size') - 1;
-  const rule = `Restart a member of a synchronous group only while its master shows group_acknowledging_members:${others}, and the master only after a failover.`;
+  const rule = isElecting(node)
+    ? 'Restart a member only while both others show group_in_service:1.'
+    : `Restart a member of a synchronous group only while its master shows group_acknowledging_members:${others}, and the master only after a failover.`;
   return { ...found, cure: `${found.cure} ${rule}` };
 }
 

@@ -30,6 +30,11 @@ export function isMember(node: Reading | undefined): boolean {
   return node?.text('group_name') !== undefined;
 }
 
+/** Whether it has `synchronous-members`. Neither a Sentinel nor an operator then gives it a role or a seat. */
+export function isElecting(node: Reading | undefined): boolean {
+  return node?.text('group_master_seat') !== undefined;
+}
+
 export function inOneGroup(a: Reading, b: Reading): boolean {
   return (
     isMember(a) &&
@@ -60,7 +65,7 @@ export function mistakeOf(
   replica: Reading,
   all: readonly Reading[],
 ): 'wrong-seat' | 'other-group' | 'follows-replica' | 'follows-outsider' | undefined {
-  if (!isMember(replica)) return undefined;
+  if (!isMember(replica) || isElecting(replica)) return undefined;
   const error = replica.text('master_sync_error') ?? '';
   const master = masterOf(replica, all).reading;
   if (master ? master.role === 'replica' : IS_REPLICA.test(error)) return 'follows-replica';

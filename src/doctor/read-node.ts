@@ -10,7 +10,13 @@ const DIRECTIVES = (
   'aclfile appenddirname backupdirname bind dbfilename dir http-bind http-port min-replicas-to-write port protected-mode ' +
   'replica-refuse-empty-master save tls-auth-clients tls-port tls-replication'
 ).split(' ');
-const MEMBER_DIRECTIVES = ['appendfsync', 'no-appendfsync-on-rewrite', ...SHARED_DIRECTIVES];
+const MEMBER_DIRECTIVES = [
+  'appendfsync',
+  'no-appendfsync-on-rewrite',
+  'synchronous-failover-timeout',
+  'synchronous-group',
+  ...SHARED_DIRECTIVES,
+];
 const FUNCTIONS_MAX_BYTES = 4 * 1024 * 1024;
 
 /**

@@ -4,7 +4,8 @@
  */
 import { parseAddress } from '../cluster/nodes-table.js';
 import { isLocal } from '../server/clients/access-advice.js';
-import { inOneGroup, isMember, mistakeOf, type Seat, seatsOf } from './group-views.js';
+import { listOf, weaknessesOf } from './election-views.js';
+import { inOneGroup, isElecting, isMember, mistakeOf, type Seat, seatsOf } from './group-views.js';
 import type { Reading } from './reading.js';
 
 const UNREAD = 'was not read';
@@ -41,6 +42,11 @@ function serves(node: Reading): boolean {
 function describe(node: Reading, group: string, all: readonly Reading[]): string {
   if (mistakeOf(node, all) === 'follows-outsider')
     return `The ${group} may not survive a fault (a member follows a master outside it).`;
+  if (
+    isElecting(node) &&
+    !all.some((one) => inOneGroup(node, one) && one.number('group_master_seat') > 0)
+  )
+    return `The ${group} may not survive a fault (no master was found).`;
   if (node.role !== 'master')
     return `What the ${group} survives is unknown (its master was not read).`;
   if (!serves(node)) return `The ${group} may not survive a fault (its master does not serve).`;
@@ -67,7 +73,9 @@ function losses(master: Reading, all: readonly Reading[]): Fault[] {
   const name = 'one lost machine';
   const seats = seatsOf(master);
   if (seats.length === 1) return [{ name, doubts: ['it needs both of its members to serve'] }];
-  const doubts = seats.flatMap((seat) => stateDoubt(seat) ?? []);
+  const doubts = isElecting(master)
+    ? weaknessesOf(master, all).map(({ listed, state }) => `seat ${listed.seat} ${state}`)
+    : seats.flatMap((seat) => stateDoubt(seat) ?? []);
   if (doubts.length > 0 || !sharesHost(master, all)) return [{ name, doubts }];
   return [
     { name: 'one lost member', doubts: [] },
@@ -76,6 +84,8 @@ function losses(master: Reading, all: readonly Reading[]): Fault[] {
 }
 
 function sharesHost(master: Reading, all: readonly Reading[]): boolean {
+  const listed = listOf(master).map(({ host }) => host);
+  if (new Set(listed).size < listed.length) return true;
   const seats = seatsOf(master);
   const masterHosts = [
     parseAddress(master.address)?.host,

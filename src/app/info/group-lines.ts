@@ -49,6 +49,7 @@ function electionLines(
 ): void {
   out.add('group_master_seat', port.route?.seat ?? 0);
   out.add('group_in_service', isInService ? 1 : 0);
+  out.add('group_heard_members', heard.length);
   out.add('group_forwarded_clients', port.connections);
   for (const [at, server] of roster.servers.entries()) {
     const known = [report, ...heard].find(({ seat }) => seat === at + 1);

@@ -1,5 +1,7 @@
 /** INFO tls, threads, hotkeys and limits, which are listed by default only where they apply. */
+
 import { machineMemory } from '../../server/config/machine-memory.js';
+import { masterPassword } from '../../server/config/types/group.js';
 import { mostClients } from '../../server/network/open-files.js';
 import type { InfoSection } from './context.js';
 
@@ -55,7 +57,7 @@ export const limitsSection: InfoSection = {
     out.add('usable_memory', Number.isFinite(usableBytes) ? usableBytes : 0);
     out.add('js_heap_full', heap.writeRefusal === undefined ? 0 : 1);
     out.add('clients_paused', pauses.has('client') ? 1 : 0);
-    out.add('masterauth_set', config.values.masterauth ? 1 : 0);
+    out.add('masterauth_set', masterPassword(config.values) ? 1 : 0);
     const most = mostClients();
     out.add('maxclients_limit', Number.isFinite(most) ? most : 0);
     for (const [kind, bytes] of Object.entries(copies.measure()))

@@ -4,6 +4,8 @@
  */
 import type { Address } from '../../cluster/nodes-table.js';
 import { hasSlots, type Member, nodeProblem } from '../../cluster/problems.js';
+import { listOf } from '../../doctor/election-views.js';
+import { isElecting } from '../../doctor/group-views.js';
 import { type Fields, type Reading, Unread } from '../../doctor/reading.js';
 import { isAnsweringReplica, isDownForAll, isRefusing } from '../../doctor/sentinel-views.js';
 
@@ -70,6 +72,12 @@ function ofReplication(node: Reading): Neighbor[] {
     .filter(({ port, state }) => state === 'online' && port !== '0');
   const history = node.text('master_replid');
   const replicas = others.map((one) => neighbor(one, history, 'other'));
+  // The members themselves log in at each of these addresses, also at one that does not answer.
+  const listed = listOf(node).map(({ host, port, seat }): Neighbor => {
+    const role = seat === node.number('group_master_seat') ? 'master' : 'other';
+    return { host, port, id: undefined, role };
+  });
+  if (isElecting(node)) return [...listed, ...replicas];
   // A member of a synchronous group that waits is no replica yet, and may have another history.
   const members = node
     .lines('replication', 'group_member')

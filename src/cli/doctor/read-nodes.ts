@@ -1,6 +1,7 @@
 /** Reads the node that the user has named, and then the nodes that it leads to. */
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import { isElecting } from '../../doctor/group-views.js';
 import { readNode } from '../../doctor/read-node.js';
 import { type Failure, Reading } from '../../doctor/reading.js';
 import { clearTimeout, setTimeout } from '../../platform/timers.js';
@@ -67,7 +68,13 @@ export async function readNodes({
       else if (isNew(node.text('run_id') ?? `at ${node.address}`)) {
         results.push(node);
         if (isTree) follow(node, batch[i]!.host);
-      }
+      } else if (
+        results[0] === first &&
+        isElecting(first) &&
+        node.text('run_id') === first.text('run_id')
+      )
+        // The user may have named a `synchronous-port`, which leads to another member after a failover.
+        results[0] = node;
     }
     // The other nodes may reach one that the first regards as down.
     if (!isTree && waiting.length === 0) follow(first, client.host);

@@ -12,7 +12,7 @@ import {
   KEEP_SETTING,
   warningIf,
 } from '../check.js';
-import { inOneGroup, isMember } from '../group-views.js';
+import { inOneGroup, isElecting, isMember } from '../group-views.js';
 import { fieldsOf, itemsOf, type Reading, Unread } from '../reading.js';
 
 const EXPIRY_SECONDS = 14 * DAY_SECONDS;
@@ -163,12 +163,14 @@ function passwordSteps(node: Reading): string {
   const require = '`CONFIG SET requirepass PASSWORD`';
   const hasPeers =
     node.isInCluster || node.role === 'replica' || node.text('repl_backlog_active') === '1';
-  if (!hasPeers)
+  if (!hasPeers && !isElecting(node))
     return `First ${clients}. Then send ${require}. ${keepPassword(node, 'the server')}`;
   return (
     `First ${clients}. ` +
     'Send `CONFIG SET masteruser default` and `CONFIG SET masterauth PASSWORD` to every master and replica that has no masteruser. ' +
-    'If there are Sentinels, send each `SENTINEL SET NAME auth-user default auth-pass PASSWORD`. ' +
+    (isElecting(node)
+      ? ''
+      : 'If there are Sentinels, send each `SENTINEL SET NAME auth-user default auth-pass PASSWORD`. ') +
     `Only then send ${require} to every master and replica. ${keepPassword(node, 'each of them')}`
   );
 }

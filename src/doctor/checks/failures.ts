@@ -7,6 +7,9 @@ interface KnownFailure {
   explain(failure: Failure): Found | undefined;
 }
 
+const GROUP_PORT =
+  "A synchronous-port answers only while its group has a master, so try a member's own port instead.";
+
 export const FAILURES: readonly KnownFailure[] = [
   {
     id: 'busy',
@@ -45,11 +48,12 @@ export const FAILURES: readonly KnownFailure[] = [
       if (state === 'frozen')
         return found(role === 'other' ? 'warning' : 'critical', [
           `This ${role === 'master' ? 'master' : 'node'} accepts connections, but is frozen. ${reason}.`,
-          'Look at its process, which may be stopped, swapping, waiting for a disk that hangs, or busy with one long command. `kill -CONT PID` continues a stopped process.',
+          'Look at its process, which may be stopped, swapping, waiting for a disk that hangs, or busy with one long command. `kill -CONT PID` continues a stopped process.' +
+            (role === 'named' ? ` ${GROUP_PORT}` : ''),
         ]);
       // Other nodes reach a neighbor, so the fault may be in the doctor's own network.
       if (state !== 'absent' || role !== 'named') return undefined;
-      return found('critical', [reason, 'Start the server, or correct the address.']);
+      return found('critical', [reason, `Start the server, or correct the address. ${GROUP_PORT}`]);
     },
   },
 ];

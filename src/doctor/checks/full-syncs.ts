@@ -70,7 +70,7 @@ export const FULL_SYNCS: readonly Check[] = [
     *find(node, all) {
       const master = masterOf(node, all);
       // The master knows more about the cause.
-      if (master.reading) return;
+      if (master.reading || node.text('master_port') === '0') return;
       const isReceiving = node.number('master_sync_read_bytes') > 0;
       const received = node.recent('full_syncs_received');
       const attempts =

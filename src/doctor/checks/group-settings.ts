@@ -2,7 +2,8 @@
 import { weakSetting } from '../../server/config/types/group.js';
 import { humanBytes } from '../../text/memory-units.js';
 import { type Check, found, KEEP_SETTING } from '../check.js';
-import { inOneGroup, isMember, SHARED_DIRECTIVES } from '../group-views.js';
+import { listText } from '../election-views.js';
+import { inOneGroup, isElecting, isMember, SHARED_DIRECTIVES } from '../group-views.js';
 import type { Reading } from '../reading.js';
 
 /** `maxmemory auto` gives slightly different limits on machines of one type. */
@@ -39,6 +40,11 @@ export const GROUP_SETTINGS: readonly Check[] = [
     on: 'server',
     *find(node) {
       if (node.text('group_in_config_file') !== '0') return;
+      if (isElecting(node))
+        return yield found('warning', [
+          'This server has got its synchronous-members by CONFIG SET, and would not start again with that list.',
+          `${node.text('config_file') ? 'Send `CONFIG REWRITE`. If its configuration is managed otherwise, put' : 'Put'} 'synchronous-members ${listText(node)}' in its configuration or its options, and restart it while both other members show group_in_service:1.`,
+        ]);
       const seat = ['group_name', 'group_seat', 'group_size'].map((field) => node.text(field));
       yield found('warning', [
         'This server has got its seat by CONFIG SET, and would not start again as this member.',
@@ -70,7 +76,11 @@ export const GROUP_SETTINGS: readonly Check[] = [
       const peers = all.filter((peer) => inOneGroup(node, peer) && peer.has('CONFIG GET'));
       const other = peers.find(({ role }) => role === 'master') ?? peers[0];
       if (other === undefined || other === node) return;
-      const names = SHARED_DIRECTIVES.filter((name) => differs(name, node, other));
+      const ofElection =
+        isElecting(node) && isElecting(other) ? ['synchronous-failover-timeout'] : [];
+      const names = [...SHARED_DIRECTIVES, ...ofElection].filter((name) =>
+        differs(name, node, other),
+      );
       if (names.length === 0) return;
       const values = names.map(
         (name) => `${name} is '${node.config(name)}' here and '${other.config(name)}' there`,

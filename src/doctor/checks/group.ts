@@ -1,6 +1,13 @@
 /** Checks of whether a synchronous group serves, and would survive a fault. */
 import { type Check, FOLLOW_NEW_MASTER, found } from '../check.js';
-import { isOfferedTwoIds, REPOINT, type Seat, seatsOf, takeSeat } from '../group-views.js';
+import {
+  isElecting,
+  isOfferedTwoIds,
+  REPOINT,
+  type Seat,
+  seatsOf,
+  takeSeat,
+} from '../group-views.js';
 import type { Reading } from '../reading.js';
 import { monitoredWith } from '../sentinel-views.js';
 
@@ -11,7 +18,7 @@ export const GROUP: readonly Check[] = [
     id: 'group-down',
     on: 'master',
     *find(node, all) {
-      if (node.text('group_serving') !== '0') return;
+      if (node.text('group_serving') !== '0' || isElecting(node)) return;
       const monitored = monitoredWith(node, all);
       // The Sentinels send it no clients, and will make it a replica.
       if (monitored && monitored.master !== node) return;
@@ -37,7 +44,7 @@ export const GROUP: readonly Check[] = [
     id: 'group-at-risk',
     on: 'master',
     *find(node) {
-      if (node.text('group_serving') !== '1') return;
+      if (node.text('group_serving') !== '1' || isElecting(node)) return;
       const name = node.text('group_name');
       if (node.text('group_size') === '2')
         return yield found('notice', [

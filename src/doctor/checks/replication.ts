@@ -18,7 +18,7 @@ import {
   RESET_COUNT,
   warningIf,
 } from '../check.js';
-import { isMember, mistakeOf } from '../group-views.js';
+import { isElecting, isMember, mistakeOf } from '../group-views.js';
 import type { Failure, Reading } from '../reading.js';
 import { allViews, monitorsReplica, readingOf } from '../sentinel-views.js';
 
@@ -74,7 +74,8 @@ export const REPLICATION: readonly Check[] = [
     on: 'replica',
     *find(node, all, failures) {
       if (node.text('master_link_status') !== 'down' || node.text('replica_keeps_data')) return;
-      if (mistakeOf(node, all) !== undefined) return;
+      // The checks of the group report these.
+      if (isElecting(node) || mistakeOf(node, all) !== undefined) return;
       const master = masterOf(node, all).address;
       const error = node.text('group_waiting') ?? node.text('master_sync_error');
       const downSeconds = node.number('master_link_down_since_seconds');
@@ -195,7 +196,8 @@ export const REPLICATION: readonly Check[] = [
     id: 'same-host',
     on: 'master',
     *find(node, all) {
-      if (node.isInCluster || all.some(({ role }) => role === 'sentinel')) return;
+      // The report's first line says so for a group that elects its master, which can have no fourth member.
+      if (failsOver(node, all) || isElecting(node)) return;
       const host = parseAddress(node.address)?.host ?? 'localhost';
       const hosts = node
         .lines('replication', 'slave')

@@ -137,6 +137,10 @@ export const GAUGES: Readonly<Record<string, string>> = {
   group_serving: 'group_serving',
   group_acknowledging_members: 'group_acknowledging_members',
   group_held_bytes: 'group_held_bytes',
+  group_master_seat: 'group_master_seat',
+  group_in_service: 'group_in_service',
+  group_forwarded_clients: 'group_forwarded_clients',
+  group_heard_members: 'group_heard_members',
   // TLS
   tls_server_cert_expires_in_seconds: 'tls_server_cert_expires_in_seconds',
   tls_ca_cert_expires_in_seconds: 'tls_ca_cert_expires_in_seconds',

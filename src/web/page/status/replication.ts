@@ -33,6 +33,7 @@ export function replication({ replication: facts = {} }: Info): HTMLElement | nu
 
 /** Describes the link to this server's master. */
 function masterLink(facts: Info[string]) {
+  if (facts.master_port === '0') return 'This member follows no master.';
   const master = `${facts.master_host}:${facts.master_port}`;
   if (facts.master_sync_in_progress === '1') {
     const got = format.bytes(Number(facts.master_sync_read_bytes ?? 0));
@@ -77,6 +78,7 @@ function replicaTable(facts: Info[string], replicas: [string, string][]) {
 export function group({ replication: facts = {} }: Info): HTMLElement | null {
   if (facts.group_name === undefined) return null;
   const isMaster = facts.role === 'master';
+  const isElecting = facts.group_master_seat !== undefined;
   const reason = facts.group_waiting ?? '';
   const term = isMaster ? facts.group_term : facts.group_data_term;
   const meanUsec = Number(facts.group_instantaneous_wait_usec);
@@ -88,24 +90,49 @@ export function group({ replication: facts = {} }: Info): HTMLElement | null {
       el(
         'p',
         { class: 'error problem' },
-        el('b', {}, isMaster ? 'No service. ' : 'Not admitted. '),
+        el('b', {}, isMaster || isElecting ? 'No service. ' : 'Not admitted. '),
         reason,
       ),
     factList(
       [isMaster ? 'Term' : 'Term of the data', NO_TERM[term] ?? `${term}`],
       ['Size', `${facts.group_size}`],
+      isElecting && ['Forwarded clients', facts.group_forwarded_clients],
       isMaster && ['Replies wait', meanUsec > 0 ? format.usec(meanUsec) : '–'],
       isMaster && ['Held output', format.bytes(Number(facts.group_held_bytes))],
       isMaster && ['Closed clients', `${facts.group_closed_clients}`],
     ),
-    memberTable(facts),
+    table(
+      ['Seat', 'Member', 'State', 'Intact'].map((title) => [title, '']),
+      isElecting ? listedRows(facts) : memberRows(facts),
+      '',
+    ),
   );
 }
 
-/** A replica knows only its own seat. */
-function memberTable(facts: Info[string]) {
+/** A member of a group that elects its master has a report from each of the others. */
+function listedRows(facts: Info[string]) {
+  return ['1', '2', '3'].map((seat) => {
+    const [line, problem] = facts[`group_seat${seat}`].split(',problem=');
+    const { condition, follows, host, intact, port, role } = partsOf(line);
+    const name = `${host}:${port}${seat === facts.group_seat ? ' (this server)' : ''}`;
+    const ofReplica = follows === '0' ? 'no master' : `follows seat ${follows}`;
+    const { state } = partsOf(facts[`group_member${seat}`] ?? '');
+    const words = [state ?? (role === 'replica' ? ofReplica : role)];
+    if (condition !== 'ready') words.push(condition);
+    const isWell = /^(master|acknowledging|follows seat \d)$/.test(words.join()) && intact === '1';
+    const shown = el(
+      'span',
+      { class: isWell ? '' : 'error' },
+      problem ? `missing: ${problem}` : words.join(', '),
+    );
+    return [seat, name, shown, YES_NO[intact] ?? '–'];
+  });
+}
+
+/** Under Sentinels, a replica knows only its own seat. */
+function memberRows(facts: Info[string]) {
   const role = facts.role === 'master' ? 'master' : 'replica';
-  const rows = ['1', '2', '3'].flatMap((seat) => {
+  return ['1', '2', '3'].flatMap((seat) => {
     if (seat === facts.group_seat) return [[seat, 'this server', role, YES_NO[facts.group_intact]]];
     const text = facts[`group_member${seat}`];
     if (text === undefined) return [];
@@ -113,11 +140,6 @@ function memberTable(facts: Info[string]) {
     const shown = el('span', { class: state === 'acknowledging' ? '' : 'error' }, state);
     return [[seat, ip ? `${ip}:${port}` : '–', shown, YES_NO[intact] ?? '–']];
   });
-  return table(
-    ['Seat', 'Member', 'State', 'Intact'].map((title) => [title, '']),
-    rows,
-    '',
-  );
 }
 
 function partsOf(line: string) {
