@@ -31,7 +31,7 @@ export { type SharedServerOptions, sharedServer } from './library/shared-server.
 // ---- Clusters, groups and Sentinel deployments in this thread
 
 export { createCluster } from './library/deployments/cluster.js';
-export { createGroup } from './library/deployments/group.js';
+export { createGroup } from './library/deployments/elected-group.js';
 export { createSentinels } from './library/deployments/sentinels.js';
 export type {
   CreateClusterOptions,

@@ -3,7 +3,7 @@
  * snapshots, recordings and slot migrations that clients refer to.
  */
 import type { LocalCluster } from '../../library/deployments/cluster.js';
-import type { LocalGroup } from '../../library/deployments/group.js';
+import type { LocalGroup } from '../../library/deployments/elected-group.js';
 import type { LocalSentinels } from '../../library/deployments/sentinels.js';
 import type { SlotMove } from '../../library/deployments/types.js';
 import type { EmbeddedServer } from '../../library/embedded-server.js';

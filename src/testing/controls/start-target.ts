@@ -3,7 +3,7 @@
 import { startServer } from '../../library/create-server.js';
 import { DataFolder } from '../../library/data-folder.js';
 import { startCluster } from '../../library/deployments/cluster.js';
-import { startGroup } from '../../library/deployments/group.js';
+import { startGroup } from '../../library/deployments/elected-group.js';
 import { startSentinels } from '../../library/deployments/sentinels.js';
 import type { ServerContext } from '../../library/embedded-boot.js';
 import { onDemand } from '../../platform/on-demand.js';
