@@ -15,7 +15,7 @@ const ROUNDS = 9;
 
 export async function benchLibrary() {
   console.log(`\n## Embedded use\n\n${machineLine(machine())}\n`);
-  const { createCluster, createSentinels, createServer } = await import(INDEX_FILE.href);
+  const { createCluster, createGroup, createSentinels, createServer } = await import(INDEX_FILE.href);
   const server = await createServer();
   const real = await startServer('redis-server', redisCommand());
   const small = await createServer({ data: { ...Array(20).fill('value') } });
@@ -31,6 +31,7 @@ export async function benchLibrary() {
     ['snapshot and restore, 20 keys', await times(() => small.restore(small.snapshot()))],
     ['createServer', await times(createServer)],
     ['createCluster, 3 + 3', await times(createCluster), GOALS.library.clusterStartMs],
+    ['createGroup', await times(createGroup)],
     ['createSentinels, 3 + 3', await times(createSentinels)],
     ['six Redis servers and --cluster create', await times(realCluster, 1)],
   ];

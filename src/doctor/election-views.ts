@@ -40,6 +40,11 @@ export function listText(node: Reading): string {
     .join(' ');
 }
 
+/** Whether a member has no report from this address, so that a finding on its group names it. */
+export function isMissed(address: string, all: readonly Reading[]): boolean {
+  return all.flatMap(listOf).some((one) => one.address === address && one.problem !== undefined);
+}
+
 /** The master of a member's group if it serves, or else a member whose master was not read. */
 export function witnessOf(node: Reading, all: readonly Reading[]): Reading | undefined {
   const peers = all.filter((peer) => inOneGroup(node, peer));
@@ -50,7 +55,8 @@ export function witnessOf(node: Reading, all: readonly Reading[]): Reading | und
 
 export function weaknessesOf(witness: Reading, all: readonly Reading[]): Weakness[] {
   const others = listOf(witness).filter(({ seat }) => seat !== witness.number('group_master_seat'));
-  const readingOf = ({ seat }: Listed) => inSeat(seat, witness, all);
+  const readingOf = ({ address, seat }: Listed) =>
+    all.find((node) => node.address === address) ?? inSeat(seat, witness, all);
   const own = others.flatMap((listed) => weaknessOf(listed, witness, readingOf(listed)) ?? []);
   if (own.length > 0) return own;
   // These two must hear each other to elect a successor.
@@ -71,13 +77,15 @@ function weaknessOf(listed: Listed, witness: Reading, own?: Reading): Weakness |
     state,
     cause,
   });
-  if (problem !== undefined) return weak('missing', 'is missing', problem);
+  const waiting = own?.text('group_waiting');
+  if (problem !== undefined)
+    return weak('missing', 'is missing', waiting ? `${problem}. It says: ${waiting}` : problem);
   if (role === 'outside' || (own && !isElecting(own)))
     return weak('outside', 'has no synchronous-members');
   if (condition === 'stuck') return weak('stuck', 'is stuck');
   if (condition === 'loading' || condition === 'stopping') return weak('behind', `is ${condition}`);
   const state = seatsOf(witness).find((each) => each.seat === seat)?.state;
-  const cause = own?.text('master_sync_error') ?? own?.text('group_waiting');
+  const cause = own?.text('master_sync_error') ?? waiting;
   if (state === undefined)
     return intact === '1' ? undefined : weak('behind', 'is not intact', cause);
   return state === 'acknowledging' ? undefined : weak('behind', `is ${state}`, cause);

@@ -17,6 +17,7 @@ import { LOAD } from './checks/load.js';
 import { MEMORY } from './checks/memory.js';
 import { REPLICATION } from './checks/replication.js';
 import { SENTINEL } from './checks/sentinel.js';
+import { isMissed } from './election-views.js';
 import { isElecting, isMember } from './group-views.js';
 import { type Failure, Reading, Unread } from './reading.js';
 import type { DoctorReport, Finding, Severity, Skipped } from './report.js';
@@ -56,8 +57,9 @@ export function examine(
       return found ? [{ check, found }] : [];
     });
     const [known] = explanations;
-    if (known === undefined) report.skip(failure.address, failure.reason);
-    else report.add(known.check, failure.address, known.found);
+    if (known !== undefined) report.add(known.check, failure.address, known.found);
+    else if (failure.state !== 'absent' || !isMissed(failure.address, nodes))
+      report.skip(failure.address, failure.reason);
   }
   for (const check of CHECKS.filter(isWanted)) {
     for (const node of subjectsOf(check, nodes)) {

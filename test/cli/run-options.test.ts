@@ -37,6 +37,8 @@ test.each([
   ['--cluster 3', 'takes no value'],
   ['--dir', 'needs a value'],
   ['--cluster --sentinels', 'Choose'],
+  ['--group --sentinels', 'Choose --group or --sentinels'],
+  ['--group --replicas 1', '--replicas needs --cluster or --sentinels'],
   ['--masters 2', 'needs --cluster'],
   ['--cluster --synchronous', '--synchronous needs --sentinels'],
   ['--clock date', 'real or manual'],

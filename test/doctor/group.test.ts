@@ -2,39 +2,14 @@
 import { describe, expect, test } from 'vitest';
 import { reportText } from '../../src/cli/doctor/report-text.js';
 import { examine } from '../../src/doctor/examine.js';
-import { readNode } from '../../src/doctor/read-node.js';
-import type { Reading } from '../../src/doctor/reading.js';
-import { Link } from '../../src/server/network/link.js';
 import { group, type Machine, NO_AOF, servers } from '../replication/group/rig.js';
 import { SERVER_PORT } from '../simulation/whole-server.js';
-
-type Rig = Awaited<ReturnType<typeof servers>>;
+import { look, read } from './simulated.js';
 
 const GROUP = 'The synchronous group orders';
 const BOTH = `${GROUP} survives one lost machine, and a power cut of all.`;
 const ONLY_MACHINE = `${GROUP} survives one lost machine. It may not survive a power cut of all`;
 const ONLY_POWER = `${GROUP} survives a power cut of all. It may not survive one lost machine`;
-
-/** @param edit changes INFO, for what the simulation cannot cause */
-async function read(rig: Rig, machines = rig.all, edit = (info: string) => info) {
-  const readings: Reading[] = [];
-  for (const machine of machines) {
-    const link = new Link(machine.connect().stream);
-    const send = async (...words) =>
-      words[0] === 'INFO' ? edit(await link.text(...words)) : link.command(...words);
-    const wanted = readings.length + 1;
-    void readNode(`${machine.host.address}:${SERVER_PORT}`, send, true).then((one) =>
-      readings.push(one),
-    );
-    await rig.until(() => readings.length === wanted);
-    link.close();
-  }
-  return readings;
-}
-
-async function look(...args: Parameters<typeof read>) {
-  return examine(await read(...args), ['no-password']);
-}
 
 const survival = async (...args: Parameters<typeof read>) => (await look(...args)).survival;
 

@@ -29,7 +29,7 @@ const EXAMPLES: Example[] = [
   { name: 'json-search', shuffle: shuffles.nodeTest, checkDev: dev.searchesSeed },
   // ts-jest does not support TypeScript 7.
   { name: 'nestjs-cache', shuffle: shuffles.jest, checkDev: dev.servesRate, keeps: ['typescript'] },
-  { name: 'sentinel-failover', shuffle: shuffles.nodeTest },
+  { name: 'failover', shuffle: shuffles.nodeTest },
 ];
 const FIRST_SEED = Number(process.env.TEST_SEED ?? 1);
 const SEEDS = [FIRST_SEED, FIRST_SEED + 1];

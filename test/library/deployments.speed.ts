@@ -1,12 +1,12 @@
 /** The library's speed goals. Each takes the best of several rounds: compilation and garbage collection only add time. */
 import { expect, test } from 'vitest';
-import { createCluster, createSentinels, createServer } from '../../src/index.js';
+import { createCluster, createGroup, createSentinels, createServer } from '../../src/index.js';
 import { cpuMs } from '../support/work-time.js';
 
 /** CPU time plus time spent waiting for timers and I/O: elapsed time without waits for a core. */
 const spentMs = () => cpuMs() + performance.eventLoopUtilization().idle;
 
-test.each([createServer, createCluster, createSentinels])(
+test.each([createServer, createCluster, createGroup, createSentinels])(
   'advance() of $name takes under 50 ms of CPU for a year',
   async (create) => {
     await using subject = await create({ clock: 'manual' });

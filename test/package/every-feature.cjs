@@ -114,7 +114,7 @@ async function persist({ createServer }, master, keep, between) {
   await read(replica);
 }
 
-async function deployments({ createCluster, createSentinels, createServer }, keep, between) {
+async function deployments({ createCluster, createGroup, createSentinels, createServer }, keep, between) {
   const secure = keep(await createServer({ tls: true }));
   between();
   const ca = fs.readFileSync(secure.caFile);
@@ -124,6 +124,8 @@ async function deployments({ createCluster, createSentinels, createServer }, kee
   between();
   match(await send(cluster.nodes[0], 'CLUSTER INFO'), /cluster_state:ok/);
   match(await send(cluster.nodes[0], 'CLUSTER SLOT-STATS SLOTSRANGE 0 0'), /key-count/);
+  match(await send(keep(await createGroup()), 'SET k v'), /OK/);
+  between();
   const { sentinels } = keep(await createSentinels());
   // A Sentinel has no QUIT.
   const link = net.connect(sentinels[0].port, '127.0.0.1').once('data', () => link.end());

@@ -62,6 +62,9 @@ describe('respd run', () => {
     [['--sentinels'], 'currentSentinels', '"mymaster"'],
     [['--sentinels'], 'currentCluster', 'This test has no cluster.'],
     [['--cluster'], 'currentSentinels', 'This test has no Sentinels.'],
+    [['--group', '--name', 'jobs'], 'currentGroup', '"jobs"'],
+    [['--group'], 'currentSentinels', 'This test has no Sentinels.'],
+    [['--sentinels'], 'currentGroup', 'This test has no group.'],
     [[], 'currentCluster', 'This test has no cluster.'],
   ])('with %j, %s() gives %s', (options, name, text) => {
     const program = `console.log(JSON.stringify(require('respd/test').${name}().name))`;

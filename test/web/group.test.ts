@@ -1,5 +1,6 @@
 /** The HTTP port of a synchronous group's members. */
 import { expect, it } from 'vitest';
+import { createGroup } from '../../src/index.js';
 import { Opened } from '../support/opened.js';
 import { ask, Visitor } from './visitor.js';
 
@@ -45,8 +46,29 @@ it('has them as 0 while the mode is off, although INFO does not', async () => {
   const unlabeled = (await groupMetrics(node)).filter((line) => !line.includes('{'));
   expect(unlabeled).toContain('group_durable 1');
   await node.send('CONFIG', 'SET', 'synchronous-group', '');
-  expect(await groupMetrics(node)).toEqual(unlabeled.map((line) => line.replace(/ .*/, ' 0')));
+  const ofElection = ['master_seat', 'in_service', 'heard_members', 'forwarded_clients'];
+  const names = [
+    ...unlabeled.map((line) => line.split(' ')[0]),
+    ...ofElection.map((name) => `group_${name}`),
+  ];
+  expect((await groupMetrics(node)).sort()).toEqual(names.map((name) => `${name} 0`).sort());
   expect(await node.info()).not.toContain('group_');
+});
+
+it('shows on each member of an electing group whether it is in service', async () => {
+  const group = opened.keep(await createGroup({ 'http-port': 'any', clock: 'manual' }));
+  const [, second, third] = group.nodes;
+  const health = async ({ server }) => (await ask(server.httpPort, '/health')).status;
+  expect(await Promise.all(group.nodes.map(health))).toEqual([200, 200, 200]);
+  await group.cut([third]);
+  await group.advance(1500);
+  expect(await Promise.all(group.nodes.map(health))).toEqual([200, 200, 503]);
+  for (const [node, value] of [
+    [second, 1],
+    [third, 0],
+  ] as const)
+    for (const name of ['master_seat', 'in_service', 'heard_members'])
+      expect(await groupMetrics(node)).toContain(`group_${name} ${value}`);
 });
 
 it('stays healthy on a master that does not serve, so that its members can reach it', async () => {

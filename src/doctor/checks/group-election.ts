@@ -16,8 +16,14 @@ export const GROUP_ELECTION: readonly Check[] = [
     id: 'group-down',
     on: 'server',
     *find(node, all) {
-      if (!isElecting(node) || witnessOf(node, all)) return;
-      const name = node.text('group_name');
+      if (!isElecting(node)) return;
+      const [name, reason] = [node.text('group_name'), node.text('group_waiting')];
+      if (node.text('group_seat') === '0')
+        return yield found('critical', [
+          `This server has no seat in the synchronous group ${name}. ${reason}`,
+          'Restart it with a synchronous-members in which exactly one address leads to it. All members need the same list.',
+        ]);
+      if (witnessOf(node, all)) return;
       const single = listOf(node).find(({ report }) => report['role'] === 'outside');
       if (single && node.text('master_link_status') === 'up')
         return yield found(
@@ -29,7 +35,6 @@ export const GROUP_ELECTION: readonly Check[] = [
           {},
           single.address,
         );
-      const reason = node.text('group_waiting');
       // Its master has the reason.
       if (reason === undefined) return;
       yield found('critical', [
@@ -94,8 +99,6 @@ function downCure(node: Reading, all: readonly Reading[]): string {
   const list = listOf(node);
   const missing = list.filter(({ problem }) => problem !== undefined);
   const cures = ['If the message names a cure, follow it.'];
-  if (node.text('group_seat') === '0')
-    return `Restart this server with its own address, once, in synchronous-members. All members need the same list.`;
   if (list.some(({ report }) => report['condition'] === 'stuck')) cures.push(STUCK);
   if (list.some(({ report }) => report['role'] === 'outside'))
     cures.push(`Send each listed server that is no member ${enlist(node)}. ${KEEP_SETTING}`);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { createCluster } from '../../../src/index.js';
+import { createCluster, createGroup } from '../../../src/index.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../../../src/platform/version.js';
 import { Opened } from '../../support/opened.js';
 import { freePort } from '../../support/ports.js';
@@ -167,6 +167,21 @@ describeUi('the status views', (ui) => {
     await show(second, /ordersTerm of the data\d.*2this serverreplicayes$/, 'group-replica');
     await third.close();
     await show(master, /ordersTerm\d.*acknowledgingyes3–absent/, 'group-degraded');
+  });
+
+  it('shows all three members of an electing group on each of them', async () => {
+    const { page } = ui;
+    const group = opened.keep(await createGroup({ 'http-port': 'any' }));
+    const [first, second, third] = group.nodes;
+    const show = async ({ server }, text: RegExp, name: string) => {
+      await page.goto(`http://127.0.0.1:${server.httpPort}/`);
+      await page.locator('.group', { hasText: text }).waitFor();
+      await ui.look(name);
+    };
+    await show(first, /\(this server\)masteryes(.*acknowledgingyes){2}/, 'elected-master');
+    await show(second, /masteryes.*this server\)follows seat 1yes.*follows seat 1yes/, 'elected');
+    await Promise.all([group.kill(first), group.kill(third)]);
+    await show(second, /No service.*missing: .*this server.*missing: /, 'elected-down');
   });
 
   it('has only the tabs that work on a Sentinel', async () => {
