@@ -11,7 +11,7 @@ const INDEX = new URL('../../src/index.ts', import.meta.url);
 const PAGE = readFileSync(new URL('../../docs/api.md', import.meta.url), 'utf8');
 const SECTIONS = new Map(PAGE.split(/^## /m).map((text) => [text.split('\n', 1)[0]!, text]));
 /** Documents the members that RespdCluster and RespdSentinels inherit. */
-const COMMON_SECTION = 'Common members of clusters and Sentinel deployments';
+const COMMON_SECTION = 'Common members of deployments';
 /** The options of a server's methods are described with those methods. */
 const METHOD_OPTIONS = ['CallOptions', 'ClientCounts', 'FaultOptions'];
 

@@ -139,6 +139,17 @@ test.each([
   await expectCured(rig);
 });
 
+test('a password is added while the group serves', async () => {
+  const rig = await elected({ 'protected-mode': false });
+  const { cure } = examine(await read(rig)).findings.find(({ id }) => id === 'no-password')!;
+  expect(cure).not.toContain('Sentinel');
+  for (const [, command] of cure.matchAll(/`(CONFIG SET[^`]*)`/g))
+    for (const one of rig.all) expect(await one.ask(command)).toBe('+OK');
+  rig.master.dies(false);
+  await rig.second.shows('group_serving', '1');
+  expect(await rig.second.ask('AUTH PASSWORD', 'APPEND k w')).toBe(':2');
+});
+
 test('another list, which a restart would forget', async () => {
   const rig = await elected();
   await rig.third.ask('CONFIG SET synchronous-members "10.0.0.1 10.0.0.2:7000 10.0.0.3"');

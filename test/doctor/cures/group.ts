@@ -42,6 +42,20 @@ function underSentinels(extraLine?: string) {
   };
 }
 
+const listOf = ({ nodes }: Scene, host = '127.0.0.1') =>
+  nodes.map(({ port }) => `${host}:${port}`).join(' ');
+
+async function enlist(scene: Scene): Promise<void> {
+  for (const { client } of scene.nodes)
+    await client.send('CONFIG', 'SET', 'synchronous-port', 0, 'synchronous-members', listOf(scene));
+}
+
+async function electing(scene: Scene): Promise<void> {
+  await groupOf(3)(scene);
+  await enlist(scene);
+  for (const node of scene.nodes) await node.text('CONFIG REWRITE');
+}
+
 function empty({ dir }: TcpProcess): void {
   for (const name of ['appendonlydir', 'dump.rdb', 'group.conf'])
     rmSync(join(dir, name), { force: true, recursive: true });
@@ -540,6 +554,39 @@ const SETUP: Case[] = [
       expect(cure.findings).toHaveLength(4);
       await cure.send('CONFIG SET replica-priority', {}, [nodes[3]]);
       await (await cure.next('warning group-extra-replica')).send('SENTINEL SET', {}, sentinels);
+    },
+  },
+  {
+    finding: 'warning group-not-configured',
+    about: 'synchronous-members without CONFIG REWRITE',
+    cause: enlist,
+    async follow(cure, { replica }) {
+      await cure.send('CONFIG REWRITE');
+      await stop(replica);
+      await replica.run();
+    },
+  },
+  {
+    finding: 'warning group-members-differ',
+    about: 'one member has other names in its list',
+    deployment: electing,
+    cause: (scene) =>
+      scene.replica.client.send('CONFIG', 'SET', 'synchronous-members', listOf(scene, 'localhost')),
+    async follow(cure, scene) {
+      await cure.send('CONFIG SET synchronous-members', { LIST: listOf(scene) });
+      cure.says('the configuration file');
+      await scene.replica.text('CONFIG REWRITE');
+    },
+  },
+  {
+    finding: 'warning group-at-risk',
+    about: 'a member of a group that elects its master is lost for good',
+    deployment: electing,
+    cause: ({ replica }) => replica.process.kill('SIGKILL'),
+    async follow(cure, { replica }) {
+      cure.says('start an empty server with the same options at its address');
+      empty(replica);
+      await replica.run();
     },
   },
 ];
