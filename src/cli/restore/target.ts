@@ -87,6 +87,10 @@ export class Target implements Disposable {
       );
     if (this.info.has('sentinel'))
       throw new UsageError(`${address} is a Sentinel. Connect to the master.`);
+    if (this.field('role') !== 'master' && this.field('group_master_seat') !== undefined)
+      throw new UsageError(
+        `${address} is not the master of its group. Connect to its synchronous-port.`,
+      );
     if (this.field('role') !== 'master')
       throw new UsageError(
         `${address} is a replica. Connect to its master, ${this.field('master_host')}:${this.field('master_port')}.`,

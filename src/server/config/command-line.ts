@@ -169,6 +169,7 @@ export const HELP_TEXT = `Usage: respd [FILE] [--directive value ...] [-]
        respd cli [COMMAND ...]       command-line client; see respd cli --help
        respd cluster                 run a local cluster; see respd cluster --help
        respd doctor [HOST:PORT]      check a running server; see respd doctor --help
+       respd restore SOURCE          put a backup into a running master; see respd restore --help
        respd run -- COMMAND          run a command with a temporary server; see respd run --help
        respd --version
 

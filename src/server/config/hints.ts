@@ -109,7 +109,7 @@ export function shownLine(text: string): string {
 export function hintForFile(name: string): string | undefined {
   if (OTHER_DASH.test(name)) return `${DASHES_RULE} This is ${lookalikeIn(name)!.name}.`;
   if (/^\d+$/.test(name)) return `Set the port with an option. Write: --port ${name}`;
-  const program = nearest(name, ['cli', 'cluster', 'doctor']);
+  const program = nearest(name, ['cli', 'cluster', 'doctor', 'restore']);
   if (program !== undefined) return `Write: respd ${program}`;
   const [first = ''] = name.split(/[=:]/);
   return findDirective(first) === undefined ? undefined : `${DASHES_RULE} Write: --${first}`;

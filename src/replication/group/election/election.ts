@@ -34,15 +34,15 @@ export class Election implements ShutdownGroup {
   /** The seat that it follows, or 0. */
   private followed = 0;
   /** The seat to which FAILOVER hands over, or 0, and when it gives up. */
-  private heir = 0;
-  private heirUntilMs = 0;
+  private successor = 0;
+  private handoverUntilMs = 0;
   private restUntilMs = 0;
   /** When each of these last held. A timeout runs from then. */
   private readonly lastMs = { notBusy: 0, progressed: 0, linked: 0, followed: 0, hadMaster: 0 };
   /** The server and term of the last action to follow. */
   private joinedAs = '';
   private isStarting = true;
-  private isDue = false;
+  private isScheduled = false;
   private isStopped = false;
   private logged: readonly string[] = [];
 
@@ -85,7 +85,7 @@ export class Election implements ShutdownGroup {
   }
 
   get report(): MemberReport {
-    const { heard, heir, member, roster } = this;
+    const { heard, successor, member, roster } = this;
     const plain = plainReport(this.parts, member);
     const condition = this.conditionOf(plain);
     const follows = plain.isMaster ? 0 : this.followed;
@@ -96,9 +96,9 @@ export class Election implements ShutdownGroup {
       mode: 'elects',
       condition,
       seat: this.isMisplaced ? 0 : plain.seat,
-      isFree: mayJoin && !isHeld && !this.isStarting && plain.term === 0 && heir === 0,
+      isFree: mayJoin && !isHeld && !this.isStarting && plain.term === 0 && successor === 0,
       follows,
-      heir,
+      successor,
       hears: heard.map(({ seat }) => seat),
       list: roster.checksum,
     };
@@ -157,10 +157,10 @@ export class Election implements ShutdownGroup {
 
   /** Its own state, or a report, has changed. */
   checkSoon(): void {
-    if (this.isDue) return;
-    this.isDue = true;
+    if (this.isScheduled) return;
+    this.isScheduled = true;
     this.parts.clock.defer(() => {
-      this.isDue = false;
+      this.isScheduled = false;
       this.check();
     });
   }
@@ -202,13 +202,13 @@ export class Election implements ShutdownGroup {
   private endAttempts(heard: readonly MemberReport[]): void {
     const { failover, log, random } = this.parts;
     const { nowMs, timeoutMs } = this.time;
-    const heir = heard.find(({ seat }) => seat === this.heir);
+    const successor = heard.find(({ seat }) => seat === this.successor);
     if (
-      this.heir !== 0 &&
-      (heir?.term !== 0 || nowMs >= this.heirUntilMs || this.member.asMaster)
+      this.successor !== 0 &&
+      (successor?.term !== 0 || nowMs >= this.handoverUntilMs || this.member.asMaster)
     ) {
-      this.heir = 0;
-      if (failover.state !== 'no-failover' && !heir?.term) failover.abort();
+      this.successor = 0;
+      if (failover.state !== 'no-failover' && !successor?.term) failover.abort();
     }
     if (!this.isOverdue('progressed')) return;
     log.warning(`This member steps back, because no term has begun. ${this.member.waitReason}`);
@@ -277,10 +277,12 @@ export class Election implements ShutdownGroup {
   /** FAILOVER is about to make this server a replica of `target`. */
   handOver({ host, port }: MasterAddress): void {
     const seats = this.member.asMaster!.rules.seats;
-    const heir = seats.find(({ link }) => link.address.host === host && link.address.port === port);
-    this.followed = this.heir = heir?.report.seat ?? 0;
+    const successor = seats.find(
+      ({ link }) => link.address.host === host && link.address.port === port,
+    );
+    this.followed = this.successor = successor?.report.seat ?? 0;
     this.lastMs.linked = this.time.nowMs;
-    this.heirUntilMs = this.time.nowMs + this.timeoutMs;
+    this.handoverUntilMs = this.time.nowMs + this.timeoutMs;
   }
 
   /** Whether it has a term, and another member could take over. */
@@ -297,7 +299,7 @@ export class Election implements ShutdownGroup {
   }
 
   get hasLeft(): boolean {
-    return !this.hasSuccessor && this.heir === 0 && this.port.connections === 0;
+    return !this.hasSuccessor && this.successor === 0 && this.port.connections === 0;
   }
 
   // ---- clients

@@ -34,7 +34,7 @@ export function plainReport(parts: ElectionParts, member: Member | undefined): M
     term: asMaster?.rules.term ?? 0,
     isFree: false,
     follows: 0,
-    heir: 0,
+    successor: 0,
     hears: [],
     joined: joined.map(({ report }) => report.seat),
     list: 0,

@@ -1,5 +1,5 @@
 /**
- * Who stands, and whom the others follow: rules E1 to E5 of docs/group-design.md. They do no I/O and read no clock.
+ * Decides which member stands, and which the others follow: rules E1 to E5 of docs/group-design.md. They do no I/O and read no clock.
  * The promise does not depend on them, so a wrong choice costs only time.
  */
 import type { MemberReport } from './member-report.js';
@@ -22,7 +22,7 @@ export function decide(own: MemberReport, heard: readonly MemberReport[]): Actio
   // Rule E1. A join would end a term that is below the promise, so such a master is the last choice.
   const master = masters.find((each) => holdsMembers(each) && each.term >= own.promise);
   if (master !== undefined) return master;
-  if (own.heir !== 0) return 'stay';
+  if (own.successor !== 0) return 'stay';
 
   const all = [own, ...heard];
   const candidate = best(others.filter(stands), all);
@@ -65,12 +65,13 @@ function best(
   members: readonly MemberReport[],
   all: readonly MemberReport[],
 ): MemberReport | undefined {
-  const isHeir = ({ seat }: MemberReport) => Number(all.some(({ heir }) => heir === seat));
+  const isSuccessor = ({ seat }: MemberReport) =>
+    Number(all.some(({ successor }) => successor === seat));
   const outside = ({ hasKeys, history, position }: MemberReport) =>
     hasKeys && position?.term === 0 ? 1 + (history?.offset ?? 0) : 0;
   return members.toSorted(
     (a, b) =>
-      isHeir(b) - isHeir(a) ||
+      isSuccessor(b) - isSuccessor(a) ||
       Number(isAhead(b.position, a.position)) - Number(isAhead(a.position, b.position)) ||
       outside(b) - outside(a) ||
       Number(b.isIntact) - Number(a.isIntact) ||

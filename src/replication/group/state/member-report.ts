@@ -36,7 +36,7 @@ export interface MemberReport extends Report {
   readonly isFree: boolean;
   /** The seat that it follows, and the one to which it hands over; 0 for none. */
   readonly follows: number;
-  readonly heir: number;
+  readonly successor: number;
   /** The seats whose reports it has, and those that have joined it and are not silent. */
   readonly hears: readonly number[];
   readonly joined: readonly number[];
@@ -51,7 +51,8 @@ export function isWatch(text: string): boolean {
 }
 
 export function formatReport(report: MemberReport): string {
-  const { condition, follows, heir, history, list, mode, name, position, promise, seat } = report;
+  const { condition, follows, successor, history, list, mode, name, position, promise, seat } =
+    report;
   return formatFields({
     run: report.runId,
     mode,
@@ -70,7 +71,7 @@ export function formatReport(report: MemberReport): string {
     serves: report.term,
     free: Number(report.isFree),
     follows,
-    heir,
+    successor,
     hears: report.hears.join('') || 0,
     joined: report.joined.join('') || 0,
     list,
@@ -94,13 +95,13 @@ export function parseReport(text: string): MemberReport | undefined {
         'at',
         'master',
       ] as const),
-      ...(['serves', 'free', 'follows', 'heir', 'hears', 'joined', 'list'] as const),
+      ...(['serves', 'free', 'follows', 'successor', 'hears', 'joined', 'list'] as const),
     ],
   );
   const mode = MODES.find((each) => each === fields?.mode);
   const condition = CONDITIONS.find((each) => each === fields?.condition);
   if (fields === undefined || mode === undefined || condition === undefined) return undefined;
-  const { follows, heir, history, id, list, name, offset, promise, seat, term } = fields;
+  const { follows, successor, history, id, list, name, offset, promise, seat, term } = fields;
   return {
     runId: fields.run,
     mode,
@@ -117,7 +118,7 @@ export function parseReport(text: string): MemberReport | undefined {
     term: fields.serves,
     isFree: fields.free === 1,
     follows,
-    heir,
+    successor,
     hears: seatsOf(fields.hears),
     joined: seatsOf(fields.joined),
     list,
