@@ -21,8 +21,10 @@ export function builtSources(): Plugin {
     name: 'built-sources',
     enforce: 'pre',
     config: () => ({ test: { server: { deps: { external: [startsWith(BUILD)] } } } }),
-    configureVitest({ vitest: { config } }) {
+    configureVitest({ defineCacheKeyGenerator, vitest: { config } }) {
       isEnabled = !config.watch && !config.coverage.enabled && isBuilt();
+      // A cached test file has its imports resolved, to one folder or the other.
+      defineCacheKeyGenerator(() => `built sources: ${isEnabled}`);
     },
     resolveId(id, importer) {
       if (!isEnabled || importer === undefined || !id.startsWith('.')) return undefined;

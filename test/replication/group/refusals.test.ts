@@ -213,7 +213,9 @@ describe('group.conf at startup', () => {
 
   test('stops a server without the directive, and both cures work', async () => {
     const { path, start } = await formerMember();
-    await expect(start('')).rejects.toThrow(/add 'synchronous-group orders 1 2'.*delete that file/);
+    await expect(start('')).rejects.toThrow(
+      /add synchronous-members.*'synchronous-group orders 1 2'.*delete that file/,
+    );
     const member = await start('orders 1 2');
     expect(await member.field('group_data_term')).toBe(1);
     await member.server.close();
