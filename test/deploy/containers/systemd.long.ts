@@ -1,4 +1,4 @@
-/** Follows production.md and operations.md as printed, on Debian machines with real systemd (see site.ts). */
+/** Follows production.md, operations.md and synchronous-groups.md as printed, on Debian machines with real systemd (see site.ts). */
 import { beforeAll, describe, expect, test } from 'vitest';
 import { blocksOf } from '../../docs/machine.js';
 import { ROOT } from '../../package/packed.js';
@@ -8,7 +8,7 @@ import { programInPath } from '../../support/programs.js';
 import { debianSystem, lacksForDebian, run } from './debian.js';
 import { type BootedMachine, SITE_REQUIREMENTS, Site } from './site.js';
 
-const BLOCKS = blocksOf('production', 'operations');
+const BLOCKS = blocksOf('production', 'operations', 'synchronous-groups');
 const block = (name: string) => BLOCKS.get(name)!;
 const exportsOf = (name: string) =>
   `${block(name)
@@ -205,6 +205,26 @@ describe.skipIf(lacksForDebian(...REQUIREMENTS))('under systemd', () => {
     await expect.poll(() => info(one, 'master_link_status')).toBe('up');
     await expectReplication(two, one);
     await expect.poll(doctor).toMatch(/^OK: .* 5 nodes checked/);
+  });
+
+  test('a group forms from one line, and lives through restarts and a reboot of all', async () => {
+    const machines = await bootMachines(3);
+    const send = (machine: BootedMachine, command: string) =>
+      machine.run(`respd cli -e -p 7379 ${command}`);
+    const isComplete = () => machines.every((each) => info(each, 'group_in_service') === '1');
+    for (const machine of machines) for (const name of ['install', 'join']) follow(machine, name);
+    await expect.poll(isComplete).toBe(true);
+    expect(machines[0].run('respd doctor')).toMatch(/^OK/);
+    expect(machines[0].run('stat -c %a /etc/respd/respd.conf')).toBe('640');
+    for (const [i, machine] of machines.entries()) {
+      follow(machine, 'restart a member');
+      expect(send(machine, 'INCR writes')).toBe(`${i + 1}`);
+    }
+    // The last one stops without a majority, and the first one starts without one.
+    for (const machine of machines) await machine.shutDown();
+    for (const machine of machines) await machine.boot();
+    await expect.poll(isComplete).toBe(true);
+    for (const machine of machines) expect(send(machine, 'GET writes')).toBe('3');
   });
 
   describe.each(DOWNGRADES)('a downgrade to $version', ({ commit, version }) => {
