@@ -45,6 +45,17 @@ export class Container {
     await expect.poll(() => this.output).toContain(text);
   }
 
+  /** The container's first process, as this machine numbers it. */
+  get pid(): number {
+    return childrenOf(this.child.pid!)[0];
+  }
+
+  /** Sends SIGTERM, as a container engine does. @returns the exit status */
+  async stop(): Promise<number> {
+    process.kill(this.pid, 'SIGTERM');
+    return (await once(this.child, 'exit'))[0];
+  }
+
   /** Ends all processes of the container. */
   async close(): Promise<void> {
     if (this.child.exitCode !== null || this.child.signalCode !== null) return;

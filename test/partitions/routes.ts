@@ -7,7 +7,7 @@ import type { Opened } from '../support/opened.js';
 import type { Hosts } from './network.js';
 import type { Rig } from './rig.js';
 
-const RELAY = fileURLToPath(new URL('relay.mjs', import.meta.url));
+export const RELAY = fileURLToPath(new URL('relay.mjs', import.meta.url));
 
 /** @returns a function that names the Unix socket which leads from a machine to a port of a host */
 export async function openRoutes(opened: Opened, rig: Rig, machines: Hosts, ports: number[]) {
