@@ -163,7 +163,6 @@ describe.skipIf(lacks(ROOT_NAMESPACES, programInPath('curl')))('a group in conta
         group.publish();
         await group.ready(member);
       }
-      console.log(`The longest interruption: ${Math.round(writer.longestGapMs)} ms`);
       for (const { container } of group.members) await container.close();
       await group.startAll();
       await writer.expectAllKept();

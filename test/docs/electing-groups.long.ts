@@ -226,9 +226,7 @@ describe.skipIf(lacks(LOOPBACK))('the guide to groups that elect', () => {
     await once(taken, 'listening');
     for (const host of others)
       await expect.poll(() => host.field('master_link_status'), POLL).toBe('up');
-    const refusal = await set([first, ...others]);
-    console.log(refusal, first.log.slice(-900));
-    expect(refusal).toMatch(/^ERR .*synchronous-port/);
+    expect(await set([first, ...others])).toMatch(/^ERR .*synchronous-port.*Unable to listen/);
     expect(await first.field('group_name')).toBeUndefined();
     await writer.progress();
     await once(taken.close(), 'close');

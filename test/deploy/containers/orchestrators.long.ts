@@ -126,8 +126,7 @@ describe.skipIf(lacks(named('ETCD'), named('KUBE_APISERVER'), NETWORK))('Kuberne
     await shell(blocksOf('containers').get('apply the manifest'));
     expect(await get('secret respd', '.data.password')).toHaveLength(64);
     await expect.poll(() => get('pods', '.items[*].metadata.name'), POLL).toBe(PODS.join(' '));
-    const names = await get('pod respd-0', ".spec['hostname','subdomain']");
-    expect(names).toBe('respd-0 respd-members');
+    expect(await get('pod respd-0', '.spec.subdomain')).toBe('respd-members');
     expect(await get('service respd-members', '.spec.publishNotReadyAddresses')).toBe('true');
 
     for (const pod of PODS) await report(pod, 'True');

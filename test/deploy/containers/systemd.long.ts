@@ -214,7 +214,8 @@ describe.skipIf(lacksForDebian(...REQUIREMENTS))('under systemd', () => {
     const isComplete = () => machines.every((each) => info(each, 'group_in_service') === '1');
     for (const machine of machines) for (const name of ['install', 'join']) follow(machine, name);
     await expect.poll(isComplete).toBe(true);
-    expect(machines[0].run('respd doctor')).toMatch(/^OK/);
+    const doctor = () => machines[0].run('respd doctor || true');
+    await expect.poll(doctor).toMatch(/^OK.* survives one lost machine, and a power cut/);
     expect(machines[0].run('stat -c %a /etc/respd/respd.conf')).toBe('640');
     for (const [i, machine] of machines.entries()) {
       follow(machine, 'restart a member');
