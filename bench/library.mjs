@@ -15,7 +15,9 @@ const ROUNDS = 9;
 
 export async function benchLibrary() {
   console.log(`\n## Embedded use\n\n${machineLine(machine())}\n`);
-  const { createCluster, createGroup, createSentinels, createServer } = await import(INDEX_FILE.href);
+  const { createCluster, createGroup, createSentinels, createServer } = await import(
+    INDEX_FILE.href
+  );
   const server = await createServer();
   const real = await startServer('redis-server', redisCommand());
   const small = await createServer({ data: { ...Array(20).fill('value') } });

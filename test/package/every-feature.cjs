@@ -114,7 +114,11 @@ async function persist({ createServer }, master, keep, between) {
   await read(replica);
 }
 
-async function deployments({ createCluster, createGroup, createSentinels, createServer }, keep, between) {
+async function deployments(
+  { createCluster, createGroup, createSentinels, createServer },
+  keep,
+  between,
+) {
   const secure = keep(await createServer({ tls: true }));
   between();
   const ca = fs.readFileSync(secure.caFile);

@@ -71,6 +71,17 @@ it('shows on each member of an electing group whether it is in service', async (
       expect(await groupMetrics(node)).toContain(`group_${name} ${value}`);
 });
 
+it('keeps the session of the web UI on a master that hands over', async () => {
+  const options = { 'http-port': 'any', clock: 'manual', data: { k: 1 } } as const;
+  const group = opened.keep(await createGroup(options));
+  const visitor = new Visitor(group.master.server.httpPort);
+  await visitor.ask('session');
+  await visitor.ask('overview');
+  await group.failover();
+  expect((await visitor.ask('overview')).json.info.replication.role).toBe('slave');
+  expect((await visitor.ask('keys')).status).toBe(200);
+});
+
 it('stays healthy on a master that does not serve, so that its members can reach it', async () => {
   const master = await start({ 'synchronous-group': 'orders 1 3' });
   for (const path of ['/health', '/health/live'])

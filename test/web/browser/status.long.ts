@@ -181,7 +181,7 @@ describeUi('the status views', (ui) => {
     await show(first, /\(this server\)masteryes(.*acknowledgingyes){2}/, 'elected-master');
     await show(second, /masteryes.*this server\)follows seat 1yes.*follows seat 1yes/, 'elected');
     await Promise.all([group.kill(first), group.kill(third)]);
-    await show(second, /No service.*missing: .*this server.*missing: /, 'elected-down');
+    await show(second, /No service.*missing: .*this server\)no master.*missing: /, 'elected-down');
   });
 
   it('has only the tabs that work on a Sentinel', async () => {

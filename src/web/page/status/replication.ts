@@ -115,7 +115,9 @@ function listedRows(facts: Info[string]) {
     const [line, problem] = facts[`group_seat${seat}`].split(',problem=');
     const { condition, follows, host, intact, port, role } = partsOf(line);
     const name = `${host}:${port}${seat === facts.group_seat ? ' (this server)' : ''}`;
-    const ofReplica = follows === '0' ? 'no master' : `follows seat ${follows}`;
+    const isIdle =
+      follows === '0' || (seat === facts.group_seat && facts.group_master_seat === '0');
+    const ofReplica = isIdle ? 'no master' : `follows seat ${follows}`;
     const { state } = partsOf(facts[`group_member${seat}`] ?? '');
     const words = [state ?? (role === 'replica' ? ofReplica : role)];
     if (condition !== 'ready') words.push(condition);
