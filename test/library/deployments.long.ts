@@ -4,6 +4,7 @@ import { Cluster, Redis } from 'ioredis';
 import { describe, expect, test } from 'vitest';
 import {
   createCluster,
+  createGroup,
   createSentinels,
   type RespdCluster,
   type RespdNode,
@@ -155,6 +156,7 @@ test.each(['manual', 'real'] as const)(
 
 describe.each([
   ['a cluster', createCluster],
+  ['a group', createGroup],
   ['a Sentinel deployment', createSentinels],
 ])('the nodes of %s', (_name, create) => {
   test.each([

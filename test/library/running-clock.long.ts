@@ -1,6 +1,6 @@
 /** `advance()` and `reset()` on the default clock, and what `reset()` does to a manual one. */
 import { describe, expect, test } from 'vitest';
-import { createCluster, createSentinels } from '../../src/index.js';
+import { createCluster, createGroup, createSentinels } from '../../src/index.js';
 import { infoNumber } from '../support/info.js';
 import { Opened } from '../support/opened.js';
 
@@ -175,13 +175,14 @@ describe('reset() of createServer', () => {
 
 describe.each([
   ['a cluster', createCluster, (cluster) => cluster.masterOf('k')],
+  ['a group', createGroup, (group) => group.master],
   ['a Sentinel deployment', createSentinels, (deployment) => deployment.master],
 ])('%s', (_name, create, masterOf) => {
   // No timeout may pass by itself on a loaded machine.
   const patient =
-    create === createCluster
-      ? { 'cluster-node-timeout': 30_000 }
-      : { 'down-after-milliseconds': 30_000 };
+    create === createSentinels
+      ? { 'down-after-milliseconds': 30_000 }
+      : { 'cluster-node-timeout': 30_000, 'synchronous-failover-timeout': 30_000 };
   const deploy = async (options = {}) => opened.keep(await create({ ...patient, ...options }));
   const dataNodes = ({ nodes }) => nodes.filter(({ role }) => role !== 'sentinel');
 

@@ -12,9 +12,9 @@ test.runIf(process.platform !== 'win32')(
     write(
       'busy.mjs',
       `import { notEqual } from 'node:assert';
-      import { createCluster, createSentinels } from 'respd';
+      import { createCluster, createGroup, createSentinels } from 'respd';
       for (const clock of ['real', 'manual']) {
-        for (const create of [createCluster, createSentinels]) {
+        for (const create of [createCluster, createGroup, createSentinels]) {
           const deployment = await create({ clock, tls: true, user: 'default on >pw ~* &* +@all' });
           const master = deployment.master ?? deployment.masters[0];
           notEqual((await deployment.failover(master)).name, master.name);
