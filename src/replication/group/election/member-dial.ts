@@ -57,7 +57,7 @@ export function dialMember(
       for (let line = lines.next(); line !== undefined && !isOver; line = lines.next()) {
         const isLast = --unanswered === 0;
         // The greeting comes before the login.
-        if (!line.startsWith('+') && (isLast || !line.startsWith('-NOAUTH'))) fail(line);
+        if (!line.startsWith('+') && (isLast || !/^-NO(AUTH|PERM)/.test(line))) fail(line);
         else if (isLast) {
           isOver = true;
           call.onAnswer(line.slice(1), transport, lines.takeRest());
