@@ -26,6 +26,9 @@ test('failover() returns another master each time, also for one that is down', a
     expect(await group.failover()).not.toBe(master);
     expect(await ask(group.url, 'SET k 2')).toBe('+OK');
   }
+  for (const { server, state } of group.nodes)
+    if (state === 'running')
+      expect(server.call('CONFIG', 'GET', 'synchronous-failover-timeout')[1]).toBe('1000');
   await group.pause(group.master);
   await expect(group.failover()).rejects.toThrow('needs two members');
 });

@@ -8,13 +8,15 @@ import { keepAwake } from '../keep-awake.js';
 import { expect, type StartOptions } from '../own-options.js';
 import { prepare } from '../preparation.js';
 import { summarizeAs } from '../summaries.js';
+import { until } from '../until.js';
 import { Balancer } from './balancer.js';
-import { addressesOf, Deployment, refusalOf } from './deployment.js';
+import { addressesOf, DEFAULT_TIMEOUT_MS, Deployment, refusalOf } from './deployment.js';
 import type { Member } from './member.js';
 import { expectTwoMembers, whyGroupIsUnsettled } from './synchronous.js';
 import type { CreateGroupOptions, RespdGroup, RespdNode } from './types.js';
 
 const DEFAULT_NAME = 'mymaster';
+const TIMEOUT = 'synchronous-failover-timeout';
 
 /**
  * Starts a synchronous group of three members in this process. Resolves when they have elected a master, and
@@ -68,7 +70,7 @@ export class LocalGroup extends Deployment implements RespdGroup {
       throw new ConfigError('CONFLICT', "the group's url leads to this port", {
         directive: 'synchronous-port',
       });
-    this.timeoutMs = core.config.values['synchronous-failover-timeout'];
+    this.timeoutMs = core.config.values[TIMEOUT];
     this.balancer = new Balancer(core.log, () => this.entrance?.core.network.groupPort);
     await this.balancer.listen(host, fixedPort);
     this.port = this.balancer.port;
@@ -81,6 +83,19 @@ export class LocalGroup extends Deployment implements RespdGroup {
       server.amend({ 'synchronous-members': members });
       if (name !== DEFAULT_NAME) server.amend({ 'synchronous-group': seat });
       await server.restart({ data: false });
+    }
+    await this.patiently(() => until(() => this.unmetConditionAtStart(), DEFAULT_TIMEOUT_MS));
+  }
+
+  /** Lifts the failover timeout. All TLS handshakes share one thread, so with little CPU they would outlast it. */
+  private async patiently(work: () => Promise<void>): Promise<void> {
+    const configs = this.nodes.map(({ core }) => core.config);
+    const before = configs.map(({ values }) => values[TIMEOUT]);
+    for (const config of configs) config.force(TIMEOUT, DEFAULT_TIMEOUT_MS);
+    try {
+      await work();
+    } finally {
+      for (const [i, config] of configs.entries()) config.force(TIMEOUT, before[i]!);
     }
   }
 
@@ -145,14 +160,16 @@ export class LocalGroup extends Deployment implements RespdGroup {
   async failover(): Promise<RespdNode> {
     const { master } = this;
     const options = { isForced: false, target: undefined, timeoutMs: undefined };
-    await this.until(() => {
+    const handOver = () => {
       const unmet = this.unmetCondition(this.mainSide);
       if (unmet !== undefined || this.master !== master) return unmet;
       const { failover } = master.core.replication;
       const refusal = refusalOf(() => failover.begin(options));
       master.core.turn.schedule();
       return `${master.name} is still the master${refusal ? `: ${refusal}` : ''}`;
-    });
+    };
+    await this.settled();
+    if (this.master === master) await this.patiently(() => this.until(handOver));
     return this.master;
   }
 }
