@@ -42,7 +42,7 @@ const FORMS = {
 
 /** These are sent with their defaults, because another value needs a peer, a file or privileges. */
 const KEPT =
-  /port$|(pass|auth|token)-file$|^(daemonize|supervised|pidfile|syslog-enabled|oom-score-adj|logfile|aclfile|unixsocket(group)?|cluster-(enabled|databases)|tls-(cluster|replication)|io-threads|locale-collate|synchronous-group)$/;
+  /port$|(pass|auth|token)-file$|^(daemonize|supervised|pidfile|syslog-enabled|oom-score-adj|logfile|aclfile|unixsocket(group)?|cluster-(enabled|databases)|tls-(cluster|replication)|io-threads|locale-collate|synchronous-(group|members))$/;
 /** `respd cluster` rejects these, since its nodes cannot share them. */
 const NOT_FOR_CLUSTER =
   /^(daemonize|unixsocket|pidfile|tls-.*|cluster-(enabled|port|config-file|announce-.*port|bus-port-protected-mode))$/;

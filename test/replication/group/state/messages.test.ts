@@ -3,11 +3,17 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { formatGroupRecord, parseGroupRecord } from '../../../../src/formats/group-record.js';
 import {
+  formatReport,
+  parseReport,
+} from '../../../../src/replication/group/state/member-report.js';
+import {
   formatAnswer,
   formatFetch,
+  formatForward,
   formatJoin,
   parseAnswer,
   parseFetch,
+  parseForward,
   parseJoin,
 } from '../../../../src/replication/group/state/messages.js';
 
@@ -38,6 +44,30 @@ const answer = fc.oneof(
   fc.record({ kind: fc.constant('offer'), term }),
   fc.record({ kind: fc.constant('admit'), position, id }),
 );
+const seats = fc.subarray([1, 2, 3]);
+const report = fc.record({
+  ...{ runId: word, name: word, id, position: fc.option(position, { nil: undefined }) },
+  mode: fc.constantFrom('elects', 'member', 'single'),
+  condition: fc.constantFrom('ready', 'resting', 'loading', 'busy', 'stopping', 'stuck'),
+  history: fc.option(fc.record({ id: fc.stringMatching(/^[0-9a-f]{40}$/), offset: count }), {
+    nil: undefined,
+  }),
+  ...{ seat: count, promise: count, term: count, follows: count, successor: count, list: count },
+  ...{
+    isIntact: fc.boolean(),
+    hasKeys: fc.boolean(),
+    isMaster: fc.boolean(),
+    isFree: fc.boolean(),
+  },
+  ...{ hears: seats, joined: seats },
+});
+const address = fc.constantFrom('10.0.0.9:50412', '[fe80::1%eth0]:7379', '?:0');
+const forwarded = fc.record({
+  ...{ addr: address, laddr: address, isLocal: fc.boolean(), isTls: fc.boolean() },
+  userNames: fc.array(fc.uint8Array().map((bytes) => Buffer.from(bytes).toString('latin1'))),
+});
+const REPORT =
+  'v=1 run=a1 mode=elects condition=ready name=mymaster seat=2 id=b2 promise=7 term=7 offset=912 known=1 intact=1 keys=1 history=c3 at=912 master=1 serves=7 free=0 follows=0 successor=0 hears=13 joined=1 list=5';
 const JOIN =
   'v=1 name=orders seat=2 size=3 run=a1 promise=7 term=6 offset=912 known=1 intact=1 keys=1 accepted=7 failover=0 saves=1';
 
@@ -45,6 +75,8 @@ test.each([
   ['a join', join, formatJoin, parseJoin],
   ['a fetch', fc.record({ runId: word, position }), formatFetch, parseFetch],
   ['an answer', answer, (value) => `+${formatAnswer(value)}`, parseAnswer],
+  ['a report', report, formatReport, parseReport],
+  ['a forwarded client', forwarded, formatForward, parseForward],
   ['a record', record, formatGroupRecord, parseGroupRecord],
 ])('%s is read as it was written', async (_, values, format, parse) => {
   const isKept = (value) => void expect(parse(format(value))).toEqual(value);
@@ -53,6 +85,7 @@ test.each([
 
 test('version 1 has this text', () => {
   expect(formatJoin(parseJoin(JOIN))).toBe(JOIN);
+  expect(formatReport(parseReport(REPORT))).toBe(REPORT);
   const fetch = { runId: 'a1', position: { term: 7, offset: 912 } };
   expect(formatFetch(fetch)).toBe('v=1 run=a1 term=7 offset=912');
   expect(formatGroupRecord({ name: 'orders', position: fetch.position })).toBe('1:orders:7:912');
@@ -80,12 +113,19 @@ test('a join that lacks any field is refused', () => {
 test('an edited message is refused, or has only exact numbers', async () => {
   const numbersOf = (value) =>
     typeof value === 'object' ? Object.values(value).flatMap(numbersOf) : [value];
-  const sample = fc.constantFrom(JOIN, '+ADMIT 7 912', '+OFFER 7', '1:orders:7:912');
+  const sample = fc.constantFrom(JOIN, REPORT, '+ADMIT 7 912', '+OFFER 7', '1:orders:7:912');
   const piece = fc.oneof(fc.string(), fc.constantFrom('-', '.5', 'e9', '9'.repeat(20), ' ', '='));
   const check = (text, at, removed, added) => {
     const from = at % text.length;
     const edited = text.slice(0, from) + added + text.slice(from + removed);
-    for (const parse of [parseJoin, parseFetch, parseAnswer, parseGroupRecord]) {
+    for (const parse of [
+      parseJoin,
+      parseReport,
+      parseForward,
+      parseFetch,
+      parseAnswer,
+      parseGroupRecord,
+    ]) {
       const numbers = numbersOf(parse(edited)).filter((value) => typeof value === 'number');
       expect(numbers.filter((n) => !Number.isSafeInteger(n) || n < 0)).toEqual([]);
     }
