@@ -19,6 +19,10 @@ const textOf = (file) => String(file.code ?? file.source);
 export const sealed = {
   name: 'sealed',
   generateBundle(_options, bundle) {
+    // Rolldown numbers the second chunk of a name, and that file would never get the ID.
+    const twin = Object.keys(bundle).find((name) => new RegExp(`-${ID}\\d`).test(name));
+    if (twin !== undefined)
+      this.error(`Two modules would become ${twin}. Rename one of their files.`);
     const emit = (name, source) => this.emitFile({ type: 'asset', fileName: withId(name), source });
     const names = Object.keys(bundle).sort();
     const hash = createHash('sha256');
