@@ -47,11 +47,11 @@ export class Clients {
   private isClosed = false;
 
   static async start(opened: Opened, rig: Rig, seed: number): Promise<Clients> {
-    const pathOf = await openRoutes(opened, rig, CLIENT_MACHINES, [PORT]);
+    const pathOf = await openRoutes(opened, rig, CLIENT_MACHINES, PORT);
     const clients = opened.keep(new Clients());
     for (const history of clients.histories) {
       for (const machine of CLIENT_MACHINES) {
-        const paths = rig.hosts.map((host) => pathOf(machine, host, PORT));
+        const paths = rig.hosts.map((host) => pathOf(machine, host));
         for (const timeoutMs of REPLY_TIMEOUTS_MS) {
           const name = `client ${clients.loops.length} on ${machine.ip}`;
           clients.loops.push(clients.loop(history, name, new Draws(seed, name), paths, timeoutMs));

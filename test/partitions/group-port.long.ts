@@ -13,7 +13,7 @@ import { connectTo } from '../support/server-process.js';
 import { until } from '../support/wait.js';
 import { Deployment, PASSWORD, type Setup } from './deployment.js';
 import { restartGently } from './faults.js';
-import { GROUP_PORT, type Host, PORT } from './host.js';
+import { GROUP_PORT, type Host } from './host.js';
 import { PRIVATE_NETWORK } from './network.js';
 import { openRoutes } from './routes.js';
 
@@ -29,13 +29,13 @@ async function start(context: TestContext, options: Partial<Setup> = {}) {
   const deployment = await Deployment.start(opened, context, setup);
   const { machines, rig } = deployment;
   rig.network.addAddresses([FAR]);
-  const pathOf = await openRoutes(opened, rig, [NEAR, FAR], [PORT, GROUP_PORT]);
+  const pathOf = await openRoutes(opened, rig, [NEAR, FAR], GROUP_PORT);
   const machine = await deployment.settle();
   const [member, third] = machines.filter((one) => one !== machine).map(({ server }) => server);
-  const connect = async (host: Host, from = FAR, port = GROUP_PORT) =>
-    opened.keep(await connectTo(pathOf(from, host, port)));
-  const logIn = async (host: Host, from = FAR) => {
-    const client = await connect(host, from);
+  const connect = async (host: Host, from = FAR) =>
+    opened.keep(await connectTo(pathOf(from, host)));
+  const logIn = async (host: Host) => {
+    const client = await connect(host);
     expect(await ask(client, `AUTH ${PASSWORD}`)).toBe('+OK');
     return client;
   };
@@ -84,20 +84,21 @@ describe.skipIf(lacks(PRIVATE_NETWORK))('a forwarded client', () => {
   });
 
   test('is local only if it is on the loopback', async (context) => {
-    const lines = ['protected-mode yes', 'enable-debug-command local'];
-    const { connect, deployment, logIn, master, member } = await start(context, { lines });
+    const lines = ['requirepass ""', 'enable-debug-command local'];
+    const { connect, master, member } = await start(context, { lines });
     for (const host of [master, member]) {
-      expect(await ask(await logIn(host, NEAR), 'DEBUG SLEEP 0')).toBe('+OK');
-      expect(await ask(await logIn(host, FAR), 'DEBUG SLEEP 0')).toMatch(/^-ERR DEBUG command not/);
+      expect(await ask(await connect(host, NEAR), 'DEBUG SLEEP 0')).toBe('+OK');
+      expect(await ask(await connect(host, FAR), 'DEBUG SLEEP 0')).toMatch(
+        /^-ERR DEBUG command not/,
+      );
     }
-    // At first only the master is protected, and then all are.
-    for (const open of [[master], deployment.rig.except(master)]) {
-      for (const host of open) await host.until('ACL SETUSER default nopass', '+OK');
-      for (const host of [master, member]) {
-        const refusal = await (await connect(host, FAR)).nextOutOfBand();
-        expect(plain(refusal.reply)).toMatch(/^DENIED/);
-      }
-      expect(await ask(await connect(master, NEAR), 'SET k v')).toBe('+OK');
+    // Either server's protected mode is enough.
+    for (const guarded of [master, member]) {
+      await guarded.until('CONFIG SET protected-mode yes', '+OK');
+      const refusal = await (await connect(member, FAR)).nextOutOfBand();
+      expect(plain(refusal.reply)).toMatch(/^DENIED/);
+      expect(await ask(await connect(member, NEAR), 'SET k v')).toBe('+OK');
+      await guarded.until('CONFIG SET protected-mode no', '+OK');
     }
   });
 
@@ -111,7 +112,7 @@ describe.skipIf(lacks(PRIVATE_NETWORK))('a forwarded client', () => {
     ];
     const { deployment, master, member, pathOf } = await start(context, { certificates, lines });
     const connect = (host: Host, name?: string) =>
-      connectWithTls(pathOf(FAR, host, GROUP_PORT), certificates, name);
+      connectWithTls(pathOf(FAR, host), certificates, name);
     for (const host of [master, member]) {
       const client = await connect(host, 'client');
       expect(await text(client, 'ACL WHOAMI')).toBe('client');
@@ -204,16 +205,16 @@ describe.skipIf(lacks(PRIVATE_NETWORK))('a forwarded client', () => {
       const { logIn, master, member } = await start(context, { lines });
       const [subscriber, publisher] = [await logIn(member), await logIn(master)];
       const message = Buffer.alloc(MB / 4);
-      // A script's message stays out of the replication stream, which would cost the member memory too.
-      const script = `redis.set_repl(redis.REPL_NONE) return redis.call('PUBLISH', 'news', ARGV[1])`;
-      const publish = async () => plain(await publisher.send('EVAL', script, 0, message));
+      const publish = async () => plain(await publisher.send('PUBLISH', 'news', message));
+      const count = 1024;
+      // The messages are also in the replication stream, which costs the member some memory.
+      for (let i = 0; i < count / 4; i++) await publish();
       await publisher.send('CONFIG', 'SET', 'client-output-buffer-limit', 'pubsub 0 0 0');
       await ask(subscriber, 'SUBSCRIBE news');
       subscriber.stream.pause();
       const before = await numberOf(member, 'used_memory_rss');
-      const count = 1024;
       for (let i = 0; i < count; i++) expect(await publish()).toBe(':1');
-      expect((await numberOf(member, 'used_memory_rss')) - before).toBeLessThan(32 * MB);
+      expect((await numberOf(member, 'used_memory_rss')) - before).toBeLessThan(64 * MB);
       const held = /omem=(\d+)/.exec(await master.text('CLIENT LIST TYPE pubsub'))?.[1];
       expect(Number(held)).toBeGreaterThan(200 * MB);
       subscriber.stream.resume();

@@ -9,20 +9,12 @@ import type { Rig } from './rig.js';
 
 export const RELAY = fileURLToPath(new URL('relay.mjs', import.meta.url));
 
-/** @returns a function that names the Unix socket which leads from a machine to a port of a host */
-export async function openRoutes(opened: Opened, rig: Rig, machines: Hosts, ports: number[]) {
+/** @returns a function that names the Unix socket which leads from a machine to `port` of a host */
+export async function openRoutes(opened: Opened, rig: Rig, machines: Hosts, port: number) {
   const dir = opened.folder();
-  const pathOf = (from: Hosts[number], to: Hosts[number], port: number) =>
-    join(dir, `${from.ip}-${to.ip}-${port}`);
+  const pathOf = (from: Hosts[number], to: Hosts[number]) => join(dir, `${from.ip}-${to.ip}`);
   const routes = machines.flatMap((from) =>
-    rig.hosts.flatMap((to) =>
-      ports.map((port) => ({
-        path: pathOf(from, to, port),
-        localAddress: from.ip,
-        host: to.ip,
-        port,
-      })),
-    ),
+    rig.hosts.map((to) => ({ path: pathOf(from, to), localAddress: from.ip, host: to.ip, port })),
   );
   const [program, ...args] = [...rig.network.enter, process.execPath, RELAY];
   const relay = spawn(program, [...args, JSON.stringify(routes)]);
