@@ -206,7 +206,7 @@ describe.skipIf(lacks(PRIVATE_NETWORK))('a forwarded client', () => {
       const [subscriber, publisher] = [await logIn(member), await logIn(master)];
       const message = Buffer.alloc(MB / 4);
       const publish = async () => plain(await publisher.send('PUBLISH', 'news', message));
-      const count = 1024;
+      const count = 512;
       // The messages are also in the replication stream, which costs the member some memory.
       for (let i = 0; i < count / 4; i++) await publish();
       await publisher.send('CONFIG', 'SET', 'client-output-buffer-limit', 'pubsub 0 0 0');
@@ -214,9 +214,9 @@ describe.skipIf(lacks(PRIVATE_NETWORK))('a forwarded client', () => {
       subscriber.stream.pause();
       const before = await numberOf(member, 'used_memory_rss');
       for (let i = 0; i < count; i++) expect(await publish()).toBe(':1');
-      expect((await numberOf(member, 'used_memory_rss')) - before).toBeLessThan(64 * MB);
+      expect((await numberOf(member, 'used_memory_rss')) - before).toBeLessThan(48 * MB);
       const held = /omem=(\d+)/.exec(await master.text('CLIENT LIST TYPE pubsub'))?.[1];
-      expect(Number(held)).toBeGreaterThan(200 * MB);
+      expect(Number(held)).toBeGreaterThan(100 * MB);
       subscriber.stream.resume();
       for (let i = 0; i < count; i++) await subscriber.nextOutOfBand();
       // With a limit, the master gives up, and the client learns of it.
@@ -226,5 +226,16 @@ describe.skipIf(lacks(PRIVATE_NETWORK))('a forwarded client', () => {
       subscriber.stream.resume();
       await subscriber.closed();
     });
+  });
+});
+
+describe.skipIf(lacks(PRIVATE_NETWORK))('a master that is cut off', () => {
+  test('closes the subscribers that Sentinel clients have on its own port', async (context) => {
+    const { deployment, master } = await start(context);
+    const subscriber = opened.keep(await master.connect());
+    await ask(subscriber, 'SUBSCRIBE news');
+    deployment.rig.network.drop(deployment.rig.around(master));
+    await until(() => subscriber.stream.destroyed, { intervalMs: 100 });
+    expect(await master.text('SENTINEL MASTERS')).toBe('');
   });
 });

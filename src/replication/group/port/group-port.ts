@@ -16,6 +16,7 @@ import { dialMember } from '../election/member-dial.js';
 import type { ElectionParts } from '../parts.js';
 import type { MemberReport } from '../state/member-report.js';
 import { formatForward } from '../state/messages.js';
+import { dismissClients } from './dismissal.js';
 import { Pipe } from './pipe.js';
 
 /** A master, in one of its terms. */
@@ -87,6 +88,7 @@ export class GroupPort {
     const { nowMs } = this.time;
     const isStopping = this.parts.isStopping();
     const isNew = !isSame(route, this.route);
+    const hasLostOwn = this.route?.isOwn === true && route === undefined;
     this.route = route;
     if (route !== undefined) this.routedMs = nowMs;
     this.shut(isStopping || nowMs - this.routedMs >= this.patienceMs);
@@ -109,8 +111,7 @@ export class GroupPort {
       else if (!isHeard) pipe.close();
     }
     // The clients of a master that is cut off must look for the next one.
-    if (isNew && route === undefined && !this.parts.role.isReplica)
-      for (const client of this.parts.clients.all()) if (client.isOnGroupPort) client.close(true);
+    if (hasLostOwn && !this.parts.role.isReplica) dismissClients(this.parts);
   }
 
   tick(): void {
