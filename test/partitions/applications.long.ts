@@ -92,7 +92,8 @@ describe.skipIf(lacks(PRIVATE_NETWORK, PYTHON_REDIS))('libraries', { timeout: TI
 
 describe.skipIf(lacks(PRIVATE_NETWORK, PYTHON_REDIS))('members that elect', () => {
   const opened = new Opened();
-  const members = { isGroup: true, elects: true };
+  // The pause keeps so many clients from filling a core.
+  const members = { isGroup: true, elects: true, pauseMs: 150 };
 
   test('lose nothing of any library in any fault', { timeout: TIMEOUT_MS }, async (context) => {
     const clients = [

@@ -38,6 +38,8 @@ export interface Setup {
   readonly downAfterMs?: number;
   /** Names from applications.ts. */
   readonly clients: readonly string[];
+  /** Between two writes of a client. */
+  readonly pauseMs?: number;
 }
 
 export interface Machine {
@@ -87,6 +89,7 @@ export class Deployment {
       deployment.rig.network,
       deployment.access,
       setup.clients,
+      setup.pauseMs,
     );
     await deployment.applications.served();
     return deployment;
