@@ -8,7 +8,7 @@ import { makeCertificates } from '../support/certificates.js';
 import { Opened } from '../support/opened.js';
 import { PYTHON_REDIS } from '../support/programs.js';
 import { lacks } from '../support/requirements.js';
-import { type Client, GROUP_HOST_NAME } from './applications.js';
+import { Applications, type Client, GROUP_HOST_NAME } from './applications.js';
 import { type Audit, auditJobs, auditList, auditLocks } from './audits.js';
 import { Deployment, type Setup } from './deployment.js';
 import { inTurn } from './faults.js';
@@ -112,5 +112,23 @@ describe.skipIf(lacks(PRIVATE_NETWORK, PYTHON_REDIS))('members that elect', () =
     const setup = { ...members, title: 'libraries with TLS', clients, certificates };
     const lines = ['io-threads 2'];
     expect(await run(opened, context, { ...setup, lines }, TLS_FAULTS)).toEqual([]);
+  });
+
+  test('serve Sentinel clients that start while the master is frozen', async (context) => {
+    const lines = ['synchronous-failover-timeout 600000'];
+    const setup = { ...members, title: 'a start during a freeze', clients: [], lines };
+    const deployment = await Deployment.start(opened, context, setup);
+    const { access, rig } = deployment;
+    const { server } = await deployment.settle();
+    server.freeze();
+    const names = OF_MEMBERS.map(withOptions);
+    const applications = new Applications(opened, rig.network, access, names);
+    // The failover begins only when node-redis has subscribed, by which time it has chosen its master.
+    const others = rig.except(server);
+    const lists = () => Promise.all(others.map((host) => host.text('CLIENT LIST')));
+    await expect.poll(async () => `${await lists()}`).toMatch(/psub=[1-9].*lib-name=node-redis/);
+    for (const host of others)
+      await host.until('CONFIG SET synchronous-failover-timeout 2000', '+OK');
+    await applications.served();
   });
 });

@@ -25,7 +25,7 @@ const NODE_REDIS = {
   pingInterval: 1000,
   socket: { connectTimeout: 1000, socketTimeout: 3000, reconnectStrategy: 50 },
 };
-/** ioredis notices silence only while it waits for a reply, so a subscriber must send something. */
+/** ioredis notices silence only while it waits for a reply, so a subscriber without Sentinels must ask. */
 const SUBSCRIBER_PING_MS = 1000;
 
 const DELIVERY_TIMEOUT_MS = 500;
@@ -76,7 +76,7 @@ function socketIo(options, pingMs) {
     const [sender, receiver] = [0, 0].map((port) => {
       const publisher = connectIoredis(target, options);
       const subscriber = publisher.duplicate().on('error', ignore);
-      if (pingMs) setInterval(() => subscriber.ping().catch(ignore), pingMs);
+      if (pingMs && target.url) setInterval(() => subscriber.ping().catch(ignore), pingMs);
       const adapter = createAdapter(publisher, subscriber, { key: target.client });
       return new Server(createServer().listen(port, '127.0.0.1'), { adapter });
     });

@@ -10,6 +10,8 @@ from redis.backoff import NoBackoff
 from redis.retry import Retry
 from redis.sentinel import Sentinel
 
+# Recent versions describe their whole connection pool.
+MAX_ERROR_CHARS = 80
 # Recent versions would retry a silent Sentinel for long before they ask the next.
 FOR_SENTINELS = {"socket_timeout": 1, "socket_connect_timeout": 1, "retry": Retry(NoBackoff(), 0)}
 FOR_MASTER = {"socket_timeout": 3, "socket_connect_timeout": 1}
@@ -41,7 +43,7 @@ def run(target):
             master.rpush(client, serial)
             event["at"] = now()
         except RedisError as error:
-            event = {"error": f"{type(error).__name__}: {error}"}
+            event = {"error": f"{type(error).__name__}: {error}"[:MAX_ERROR_CHARS]}
         sys.stdout.write(json.dumps({"client": client, **event}) + "\n")
         sys.stdout.flush()
         time.sleep(pause_ms / 1000)
