@@ -19,6 +19,8 @@ export class ClientTotals {
   active = 0;
   /** The number of clients of each I/O thread that has any. The main thread is number 0. */
   byThread: (number | undefined)[] = [];
+  /** The memory of the connections that a member of a synchronous group forwards. */
+  forwardedBytes: () => number = () => 0;
   private counted = 0;
   private countedUs = Number.NEGATIVE_INFINITY;
 
@@ -39,7 +41,8 @@ export class ClientTotals {
   recount(): this {
     const { clients, clock } = this;
     const activeFromMs = clock.monotonicNow() - ACTIVE_MS;
-    this.memoryBytes = this.heldBytes = this.active = 0;
+    this.memoryBytes = this.forwardedBytes();
+    this.heldBytes = this.active = 0;
     this.byThread = [0];
     for (const { lastInteractionMs, memoryBytes, output, transport } of clients.values()) {
       const { ioThread = 0 } = transport;

@@ -449,4 +449,4 @@ export class Client implements ClientApi {
 /**
  * The fixed memory of a client in bytes: this object, its socket and their map entries (measured).
  */
-const CLIENT_BYTES = 4096;
+export const CLIENT_BYTES = 4096;

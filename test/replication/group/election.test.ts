@@ -42,6 +42,20 @@ describe('an election', () => {
     expect(master.field('group_term')).toBe('1');
   });
 
+  it('keeps a master that runs a script, until it has answered BUSY for the timeout', async () => {
+    const { master, pass, second, time } = await elected({ 'synchronous-failover-timeout': 200 });
+    const { scripting } = master.server;
+    // In simulated time, a real script of this length would take minutes.
+    const pretend = (name: string, value: unknown) =>
+      Object.defineProperty(scripting, name, { value });
+    pretend('isSuspended', true);
+    pretend('busyError', 'BUSY');
+    await pass(1);
+    expect(second.field('group_master_seat')).toBe('1');
+    pretend('isAnswering', true);
+    expect(await time(() => second.shows('group_serving', '1'))).toBeGreaterThan(150);
+  });
+
   it('has no master with one member, which says why, and serves with two', async () => {
     const { all, master, second, third } = await elected();
     for (const each of all) each.dies(true);

@@ -40,8 +40,12 @@ describe('synchronous-port', () => {
     await pass(0.1);
     const { output } = [...master.server.clients.all()].find((each) => each.isOnGroupPort)!;
     expect(output.bytes).toBeGreaterThan(2_000_000);
+    expect(Number(second.field('mem_clients_normal'))).toBeGreaterThan(64 * 1024);
     reader.stream.resume();
     await until(() => reader.replies.length === 41);
+    reader.stream.destroy();
+    await second.shows('group_forwarded_clients', '0');
+    expect(Number(second.field('mem_clients_normal'))).toBeLessThan(64 * 1024);
   });
 
   it('answers a client that has half-closed', async () => {
@@ -60,17 +64,17 @@ describe('synchronous-port', () => {
     expect(
       await time(() => until(() => clients.slice(1).every(({ isClosed }) => isClosed))),
     ).toBeLessThan(2200);
-    await until(() => clients[0].isClosed);
-    await until(() => master.server.replication.election!.port.isShut);
+    const { port } = master.server.replication.election!;
+    expect(await time(() => until(() => clients[0].isClosed && port.isShut))).toBeLessThan(700);
     expect(master.field('group_in_service')).toBe('0');
   });
 
-  it('lets connections wait for a master, but only for synchronous-timeout', async () => {
+  it('lets connections wait for a master, but not on a member that is alone', async () => {
     const { master, pass, second, third, time, until } = await elected();
     for (const each of [master, second]) each.dies(false);
     await pass(1);
     const early = third.connect(GROUP_PORT).send('INCR n');
-    expect(await time(() => until(() => early.isClosed))).toBeCloseTo(4000, -3);
+    expect(await time(() => until(() => early.isClosed))).toBeCloseTo(1000, -3);
     second.start();
     await third.shows('group_in_service', '1');
     second.dies(false);
@@ -79,6 +83,14 @@ describe('synchronous-port', () => {
     master.start();
     await until(() => patient.replies.length > 0);
     expect([early.replies, patient.replies]).toEqual([[], [':1']]);
+  });
+
+  it('lets connections wait only for synchronous-timeout', async () => {
+    const { cut, master, pass, third, time, until } = await elected();
+    cut(third, [master]);
+    await pass(3);
+    const client = third.connect(GROUP_PORT).send('INCR n');
+    expect(await time(() => until(() => client.isClosed))).toBeCloseTo(4000, -3);
   });
 
   it('counts a forwarded client on both servers, and lets members in beyond maxclients', async () => {

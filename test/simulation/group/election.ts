@@ -280,13 +280,13 @@ class Run {
       const { master } = this;
       if (!master || !(await operator.isServedBy(master))) return false;
       const marks = members.map(
-        ({ election }) => election?.roster.servers.map((each) => each['activeMs']) ?? [],
+        ({ election }) => election?.roster.servers.map((each) => each.activeMs) ?? [],
       );
       const { offset } = master.server.replication.history;
       await this.script.sleep(150);
       const isFresh = ({ election }: Machine, i: number) =>
         election?.roster.servers.every(
-          (each, at) => each.isSelf || (each.report && each['activeMs'] > marks[i]![at]),
+          (each, at) => each.isSelf || (each.report && each.activeMs > marks[i]![at]),
         );
       const isWhole = (each: Machine, i: number) =>
         each.isIntact &&

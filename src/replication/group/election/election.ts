@@ -38,7 +38,14 @@ export class Election implements ShutdownGroup {
   private handoverUntilMs = 0;
   private restUntilMs = 0;
   /** When each of these last held. A timeout runs from then. */
-  private readonly lastMs = { notBusy: 0, progressed: 0, linked: 0, followed: 0, hadMaster: 0 };
+  private readonly lastMs = {
+    notBusy: 0,
+    progressed: 0,
+    linked: 0,
+    heard: 0,
+    followed: 0,
+    hadMaster: 0,
+  };
   /** The server and term of the last action to follow. */
   private joinedAs = '';
   private isStarting = true;
@@ -178,7 +185,7 @@ export class Election implements ShutdownGroup {
     }
     const route = this.findRoute(heard);
     if (route !== undefined || !member.isRunning) this.lastMs.hadMaster = this.time.nowMs;
-    this.port.lead(route, heard);
+    this.port.lead(route, heard, this.isOverdue('heard'));
     this.sentinel.announce(route);
     this.group.reporter.spread(this.report);
   }
@@ -194,8 +201,12 @@ export class Election implements ShutdownGroup {
     if (asMaster?.rules.term !== 0 || isFetching) lastMs.progressed = nowMs;
     if (master?.mode === 'single' || master?.joined.includes(group.seat) !== false)
       lastMs.linked = nowMs;
-    if (!asMaster?.held || heard.some(({ follows }) => follows === group.seat))
-      lastMs.followed = nowMs;
+    if (!asMaster?.held) lastMs.followed = nowMs;
+    for (const { follows, seat } of heard) {
+      const { activeMs } = this.roster.servers[seat - 1]!;
+      lastMs.heard = Math.max(lastMs.heard, activeMs);
+      if (follows === group.seat) lastMs.followed = Math.max(lastMs.followed, activeMs);
+    }
   }
 
   /** Ends a handover that is complete or has failed, and by rule E4 a candidacy that makes no progress. */

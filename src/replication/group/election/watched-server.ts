@@ -38,7 +38,7 @@ export class WatchedServer {
   /** Set from the first report on a connection. */
   private transport: Transport | undefined = undefined;
   /** When the connection was begun, or last brought an answer. */
-  private activeMs = 0;
+  activeMs = 0;
   private lapseMs: number;
   private retryMs = 0;
 

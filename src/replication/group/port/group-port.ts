@@ -5,9 +5,11 @@
  *                     ├──another member has it, and takes the connection──> forwarded (pipe.ts)
  *                     └──`synchronous-timeout`──> closed
  *
- * After `synchronous-timeout` without a master, the server stops listening, so that clients try their next address.
+ * After `synchronous-timeout` without a master, or once it is alone, the server stops listening, so that clients try
+ * their next address.
  */
 import type { MasterAddress } from '../../../server/api/replication/replication.js';
+import { CLIENT_BYTES } from '../../../server/clients/client.js';
 import { Parked } from '../../../server/clients/parked.js';
 import type { Peer } from '../../../server/clients/peers.js';
 import type { Transport } from '../../../server/clients/transport.js';
@@ -59,11 +61,20 @@ export class GroupPort {
   constructor(
     private readonly parts: ElectionParts,
     private readonly time: AwakeClock,
-  ) {}
+  ) {
+    parts.clients.totals.forwardedBytes = () => this.bytes;
+  }
 
   /** Those that wait, or are forwarded. */
   get connections(): number {
     return this.waiting.size + this.pipes.size;
+  }
+
+  private get bytes(): number {
+    let bytes = 0;
+    for (const { input } of this.waiting.keys()) bytes += CLIENT_BYTES + input.length;
+    for (const pipe of this.pipes.keys()) bytes += 2 * CLIENT_BYTES + pipe.bytes;
+    return bytes;
   }
 
   accept(transport: Transport, peer: Peer): void {
@@ -83,22 +94,33 @@ export class GroupPort {
     this.send(parked, waiting);
   }
 
-  /** Called whenever the master may have changed. */
-  lead(route: Route | undefined, heard: readonly MemberReport[]): void {
+  /**
+   * Called whenever the master may have changed.
+   * @param isAlone whether it has heard no member for the failover timeout, so that no election is under way
+   */
+  lead(route: Route | undefined, heard: readonly MemberReport[], isAlone: boolean): void {
     const { nowMs } = this.time;
     const isStopping = this.parts.isStopping();
     const isNew = !isSame(route, this.route);
     const hasLostOwn = this.route?.isOwn === true && route === undefined;
     this.route = route;
     if (route !== undefined) this.routedMs = nowMs;
-    this.shut(isStopping || nowMs - this.routedMs >= this.patienceMs);
+    const isHopeless = route === undefined && (isAlone || nowMs - this.routedMs >= this.patienceMs);
+    this.shut(isStopping || isHopeless);
     for (const [parked, waiting] of isNew || this.isShut ? this.waiting : []) {
       waiting.cancel?.();
       waiting.cancel = undefined;
       if (this.isShut) this.refuse(parked);
       else this.send(parked, waiting);
     }
-    if (!isNew && !isStopping && this.hasNoStrays) return;
+    if (isNew || isStopping || !this.hasNoStrays) this.endPipes(heard, isStopping);
+    // The clients of a master that is cut off must look for the next one.
+    if (hasLostOwn && !this.parts.role.isReplica) dismissClients(this.parts);
+  }
+
+  private endPipes(heard: readonly MemberReport[], isStopping: boolean): void {
+    const { nowMs } = this.time;
+    const { route } = this;
     this.hasNoStrays = true;
     for (const [pipe, forwarding] of this.pipes) {
       if (isStopping) pipe.finish();
@@ -110,8 +132,6 @@ export class GroupPort {
       if (nowMs - forwarding.lostMs >= this.time.timeoutMs) pipe.destroy();
       else if (!isHeard) pipe.close();
     }
-    // The clients of a master that is cut off must look for the next one.
-    if (hasLostOwn && !this.parts.role.isReplica) dismissClients(this.parts);
   }
 
   tick(): void {

@@ -15,6 +15,11 @@ class Flow {
     private readonly onDone: () => void,
   ) {}
 
+  /** What has been read, and is not yet in the kernel. */
+  get bytes(): number {
+    return (this.rest?.length ?? 0) + this.to.buffered;
+  }
+
   take(buf: Buffer, length: number): void {
     if (this.hasEnded) return;
     const at = this.rest === undefined ? this.write(buf, length) : 0;
@@ -80,6 +85,10 @@ export class Pipe {
       },
     });
     replies.take(early, early.length);
+  }
+
+  get bytes(): number {
+    return this.requests.bytes + this.replies.bytes;
   }
 
   /** Forwards no further request. The master answers those that it has, and then closes. */
