@@ -76,6 +76,9 @@ function losses(master: Reading, all: readonly Reading[]): Fault[] {
   const doubts = isElecting(master)
     ? weaknessesOf(master, all).map(({ listed, state }) => `seat ${listed.seat} ${state}`)
     : seats.flatMap((seat) => stateDoubt(seat) ?? []);
+  for (const node of all)
+    if (inOneGroup(node, master) && node.text('group_login_refused') === '1')
+      doubts.push(`seat ${node.text('group_seat')} has an outdated password`);
   if (doubts.length > 0 || !sharesHost(master, all)) return [{ name, doubts }];
   return [
     { name: 'one lost member', doubts: [] },

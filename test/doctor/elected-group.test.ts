@@ -162,6 +162,16 @@ test('another list, which a restart would forget', async () => {
   await expectCured(rig);
 });
 
+test('a survivor that has left, which a restart would forget', async () => {
+  const rig = await elected();
+  for (const one of [rig.master, rig.second]) one.dies(false);
+  await rig.pass(0.5);
+  expect(await rig.third.ask('CONFIG SET synchronous-members ""')).toBe('+OK');
+  const [{ id, message }, ...others] = (await look(rig, [rig.third])).findings;
+  expect([id, others]).toEqual(['group-not-configured', []]);
+  expect(message).toContain('would start again as a member');
+});
+
 test('a new group with a server that is not in its own list', async () => {
   const rig = await machines([
     MEMBERS,

@@ -12,6 +12,7 @@ import type { RdbSaves } from '../../persistence/rdb/saves.js';
 import type { Snapshots } from '../../persistence/snapshots.js';
 import type { Replication } from '../../replication/replication.js';
 import type { Sentinel } from '../../sentinel/sentinel.js';
+import type { Acl } from '../../server/acl/acl.js';
 import type { ClientRegistry } from '../../server/api/client.js';
 import type { Clock } from '../../server/api/clock.js';
 import type { ClusterReports } from '../../server/api/cluster/cluster.js';
@@ -35,6 +36,7 @@ import type { ClientPeaks } from './client-peaks.js';
 
 export interface InfoContext {
   readonly blocking: AwaitedKeys;
+  readonly acl: Pick<Acl, 'user'>;
   readonly clients: ClientRegistry & { readonly totals: ClientTotals };
   readonly clientPeaks: ClientPeaks;
   readonly clock: Clock;

@@ -1,19 +1,14 @@
 /** The lines of INFO replication that only a member of a synchronous group has. */
-import type { ReplicationCounters } from '../../replication/counters.js';
 import type { Election } from '../../replication/group/election/election.js';
 import type { MasterRole } from '../../replication/group/master-role.js';
 import type { Member } from '../../replication/group/member.js';
 import type { MemberReport } from '../../replication/group/state/member-report.js';
-import { asInfoText, type InfoLines } from './context.js';
+import { mayLogIn } from '../../server/acl/user.js';
+import { masterPassword } from '../../server/config/types/group.js';
+import { asInfoText, type InfoContext, type InfoLines } from './context.js';
 
-export function groupLines(
-  out: InfoLines,
-  member: Member,
-  {
-    counters,
-    election,
-  }: { readonly counters: ReplicationCounters; readonly election: Election | undefined },
-): void {
+export function groupLines(out: InfoLines, member: Member, context: InfoContext): void {
+  const { counters, election } = context.replication;
   const { fileError, files, group, asMaster, own } = member;
   const waitReason = member.waitReason ?? election?.waitReason;
   out.add('group_name', group.name);
@@ -38,15 +33,26 @@ export function groupLines(
     out.add('group_instantaneous_wait_usec', Math.round(held?.recentWaitMicros ?? 0));
     out.add('group_closed_clients', counters.groupClosedClients);
   }
-  if (election !== undefined) electionLines(out, election);
+  if (election !== undefined)
+    electionLines(out, election, context.config.values['synchronous-port']);
+  if (refusesOwnLogin(context)) out.add('group_login_refused', 1);
   if (waitReason !== undefined) out.add('group_waiting', asInfoText(waitReason));
   if (fileError !== undefined) out.add('group_file_error', asInfoText(fileError));
+}
+
+/** Members have the same users, so the others would refuse it too. Their open connections hide that. */
+function refusesOwnLogin({ acl, config: { values } }: InfoContext): boolean {
+  const password = Buffer.from(masterPassword(values));
+  const name = Buffer.from(values.masteruser || 'default').toString('latin1');
+  return password.length > 0 && !mayLogIn(acl.user(name), password);
 }
 
 function electionLines(
   out: InfoLines,
   { heard, isInService, port, report, roster }: Election,
+  groupPort: number,
 ): void {
+  out.add('group_port', groupPort);
   out.add('group_master_seat', port.route?.seat ?? 0);
   out.add('group_in_service', isInService ? 1 : 0);
   out.add('group_heard_members', heard.length);

@@ -31,9 +31,8 @@ export const replicationSection: InfoSection = {
       out.add('writers_slowed_milliseconds', Math.floor(waitedMs));
     }
     if (replication.lostData.isYielding) out.add('master_yielding', 1);
-    if (replication.member !== undefined) groupLines(out, replication.member, replication);
-    if (replication.member && !replication.groupDirective.isInConfigFile)
-      out.add('group_in_config_file', 0);
+    if (replication.member !== undefined) groupLines(out, replication.member, context);
+    if (!replication.groupDirective.isInConfigFile) out.add('group_in_config_file', 0);
     out.add('master_failover_state', replication.failover.state);
     out.add('master_replid', history.id);
     out.add('master_replid2', history.id2);

@@ -45,6 +45,7 @@ export function makeHotKeys(server: WiredServer): HotKeys {
 
 export function makeInfo(server: WiredServer, options: ServerOptions): Info {
   return new Info({
+    acl: server.acl,
     blocking: server.blocking,
     clientPeaks: server.clientPeaks,
     cluster: server.cluster?.reports,

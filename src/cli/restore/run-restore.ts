@@ -2,7 +2,7 @@
  * `respd restore`. It loads SOURCE into this process, checks the server, saves its present data, and
  * sends the new data. Only the last step changes the server.
  */
-import { mkdtempSync, rmSync, statSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { EmbeddedServer } from '../../library/embedded-server.js';
 import { dateNow } from '../../platform/timers.js';
@@ -84,6 +84,7 @@ class Restore {
     await expectOtherFile(target, options.source);
     if (options.isConfirmed) {
       const time = timeText(dateNow() / 1000).replace(/[-:]/g, '');
+      mkdirSync(options.saveDir, { recursive: true, mode: 0o700 });
       this.folder = mkdtempSync(resolve(options.saveDir, `respd-restore-${time}-`));
     }
     const databases = Math.max(Number((await target.directive('databases')) ?? 0), MIN_DATABASES);

@@ -89,7 +89,7 @@ export class Target implements Disposable {
       throw new UsageError(`${address} is a Sentinel. Connect to the master.`);
     if (this.field('role') !== 'master' && this.field('group_master_seat') !== undefined)
       throw new UsageError(
-        `${address} is not the master of its group. Connect to its synchronous-port.`,
+        `${address} is not the master of its group. Connect to its synchronous-port instead: -p ${this.field('group_port')}`,
       );
     if (this.field('role') !== 'master')
       throw new UsageError(

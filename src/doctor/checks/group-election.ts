@@ -7,7 +7,7 @@ import type { Reading } from '../reading.js';
 const START =
   'Start each missing member. If it runs, remove the cause that the message names, or run the doctor on it.';
 const REPLACE =
-  'Only if a member is lost for good, make sure that it cannot return, and start an empty server with the same options at its address.';
+  'Only if a member is lost for good, make sure that it cannot return, and start an empty server with the same options and users, and put its address in the same place of each list.';
 const STUCK =
   "A stuck member cannot write its files, or runs a script. Cure that member's own findings.";
 
@@ -21,7 +21,7 @@ export const GROUP_ELECTION: readonly Check[] = [
       if (node.text('group_seat') === '0')
         return yield found('critical', [
           `This server has no seat in the synchronous group ${name}. ${reason}`,
-          'Restart it with a synchronous-members in which exactly one address leads to it. All members need the same list.',
+          'Restart it with a synchronous-members in which exactly one address leads to it, and with a bind that includes that address. All members need the same list.',
         ]);
       if (witnessOf(node, all)) return;
       const single = listOf(node).find(({ report }) => report['role'] === 'outside');
@@ -90,8 +90,8 @@ function cureOf(kind: Weakness['kind'], node: Reading): string {
     outside: `Send that server ${enlist(node)}. ${KEEP_SETTING}`,
     stuck: STUCK,
     behind:
-      "A member catches up by itself. If it does not, check its disk and its CPU, and read its server log and the master's.",
-    deaf: 'Those two members could not elect a successor. Repair the network between them, or the cause that the message names.',
+      "If the message names a cure, follow it. Otherwise a member catches up by itself. If it does not, check its disk and its CPU, and read its server log and the master's.",
+    deaf: 'Those two members could not elect a successor. Remove the cause that the message names: an outdated list, a password, or the network between them.',
   }[kind];
 }
 

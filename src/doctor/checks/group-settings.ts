@@ -40,6 +40,11 @@ export const GROUP_SETTINGS: readonly Check[] = [
     on: 'server',
     *find(node) {
       if (node.text('group_in_config_file') !== '0') return;
+      if (!isMember(node))
+        return yield found('warning', [
+          'This server has left its synchronous group by CONFIG SET, and would start again as a member.',
+          'Send `CONFIG REWRITE`. If its configuration is managed otherwise, remove synchronous-members and synchronous-group there, and add the present appendonly and synchronous-port.',
+        ]);
       if (isElecting(node))
         return yield found('warning', [
           'This server has got its synchronous-members by CONFIG SET, and would not start again with that list.',
@@ -49,6 +54,17 @@ export const GROUP_SETTINGS: readonly Check[] = [
       yield found('warning', [
         'This server has got its seat by CONFIG SET, and would not start again as this member.',
         `Send \`CONFIG REWRITE\`. If its configuration is managed otherwise, add 'synchronous-group ${seat.join(' ')}' there, and restart it.`,
+      ]);
+    },
+  },
+  {
+    id: 'group-login',
+    on: 'server',
+    *find(node) {
+      if (node.text('group_login_refused') !== '1') return;
+      yield found('warning', [
+        'This member would refuse the password with which it logs in to the others. If they do too, its next connection fails, as after a failover.',
+        `Send \`CONFIG SET masterauth PASSWORD\` with the present password, and set masteruser if that belongs to a user other than default. ${KEEP_SETTING}`,
       ]);
     },
   },

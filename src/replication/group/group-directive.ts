@@ -160,6 +160,9 @@ export class GroupDirective {
     const isElecting = this.election !== undefined;
     if (this.isPresent(group) && elects(config.values) === isElecting)
       return groupConflict(config.values);
+    const other = this.election?.heard.find(({ mode }) => mode !== 'single');
+    if (group === null && other !== undefined && !this.member!.own.isBlank)
+      return `seat ${other.seat} still runs. Stop both other members first, or two servers would take writes`;
     if (this.isStarting) return 'the server is starting';
     if (persistence.dataLoading.isActive) return 'the server is loading';
     if (propagation.isInUnit) return "can't be set in a transaction, or while a script runs";

@@ -146,7 +146,9 @@ export class Handshake {
         return FAILED;
       case 'auth':
         if (line.startsWith('-')) {
-          this.log.warning(`Unable to AUTH to MASTER: ${line}`);
+          const failure = `Unable to AUTH to MASTER: ${line}`;
+          if (this.facts.group !== undefined) return this.refuse(`${failure} Check masterauth.`);
+          this.log.warning(failure);
           return FAILED;
         }
         this.step = 'port';

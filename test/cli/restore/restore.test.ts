@@ -126,6 +126,14 @@ describe('an RDB file', () => {
   });
 });
 
+test('creates --save-dir', async () => {
+  const source = await backup(['SET key some-value']);
+  const server = await opened.start({ 'repl-diskless-sync-delay': 0 }, ['SET mine 1']);
+  const saveDir = join(opened.folder(), 'new', 'backup');
+  const { saved, status } = await restore(server.port, saveDir, source.file, '--yes');
+  expect([status, saved?.startsWith(saveDir)]).toEqual([0, true]);
+});
+
 describe('nothing is changed', () => {
   test('without --yes, or for a source that is unusable', async () => {
     const source = await backup(['SET key some-value']);

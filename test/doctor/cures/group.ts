@@ -408,6 +408,16 @@ const SETTINGS: Case[] = [
     follow: (cure) => cure.send('CONFIG REWRITE'),
   },
   {
+    finding: 'warning group-login',
+    about: 'masterauth is from before a change of the password',
+    lines: [PUBLIC, ...PASSWORDS],
+    cause: ({ replica }) => replica.text('CONFIG SET masterauth earlier'),
+    async follow(cure, { master }) {
+      expect((await report(master, '-a', 'pw')).survival).toContain('has an outdated password');
+      await cure.send('CONFIG SET masterauth', { PASSWORD: 'pw' });
+    },
+  },
+  {
     finding: 'warning group-evicts',
     about: 'the settings of a cache',
     lines: ['maxmemory 100mb', 'maxmemory-policy allkeys-lru'],
@@ -584,7 +594,7 @@ const SETUP: Case[] = [
     deployment: electing,
     cause: ({ replica }) => replica.process.kill('SIGKILL'),
     async follow(cure, { replica }) {
-      cure.says('start an empty server with the same options at its address');
+      cure.says('start an empty server with the same options and users');
       empty(replica);
       await replica.run();
     },

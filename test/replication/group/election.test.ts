@@ -104,8 +104,11 @@ describe('an election', () => {
 
   it('leaves a survivor as a single server after the last resort', async () => {
     const { master, second, third } = await elected();
+    expect(await third.ask('CONFIG SET synchronous-members ""')).toContain('seat 1 still runs');
     for (const each of [master, second]) each.dies(true);
+    await third.shows('group_heard_members', '0');
     expect(await third.ask('CONFIG SET synchronous-members ""')).toBe('+OK');
+    expect(third.field('group_in_config_file')).toBe('0');
     expect(await third.askOn(GROUP_PORT, 'APPEND k w')).toBe(':2');
     expect(await third.ask('SENTINEL MASTERS')).toMatch(/^-ERR unknown command/);
     expect(third.disk.text('/group.conf')).toBeUndefined();
@@ -208,7 +211,8 @@ describe('a conversion', () => {
     for (const each of [master, second]) await each.ask(`SET k ${each.host.name}`, 'SAVE');
     for (const each of all) each.dies(false);
     for (const each of all) await each.restart(() => Object.assign(each.directives, MEMBERS));
-    for (const each of all) await each.logs('Only one server may bring data.');
+    for (const each of all)
+      await each.logs('There are different keys on seat 1 and seat 2, but only one');
     expect(all.map((each) => each.text('k'))).toEqual(['n1', 'n2', '']);
     await master.restart(() => master.wipe());
     expect(await third.askOn(GROUP_PORT, 'GET k')).toBe('"n2"');
@@ -222,7 +226,7 @@ describe('a conversion', () => {
     });
     await third.ask('SET own 1', 'SAVE');
     await third.restart(() => Object.assign(third.directives, MEMBERS));
-    await third.logs("Seat 3 has keys that another server's data would replace.");
+    await third.logs('Move the files of only seat 3 out of its dir');
     expect([third.text('own'), await master.ask('SET k w')]).toEqual(['1', '+OK']);
   });
 
@@ -269,6 +273,20 @@ describe('a mistake', () => {
     await third.logs(cause);
     expect(third.field('group_waiting')).toContain(cause);
     expect(all.map((each) => each.field('group_promise'))).toEqual(['0', '0', '0']);
+  });
+
+  it('is named before and after a failover: an outdated masterauth', async () => {
+    const { all, master, second, third, until } = await elected({
+      requirepass: 'old',
+      masterauth: 'old',
+    });
+    expect(master.field('group_login_refused')).toBeUndefined();
+    for (const each of all) await each.ask('AUTH old', 'CONFIG SET requirepass new');
+    expect(all.map((each) => each.field('group_login_refused'))).toEqual(['1', '1', '1']);
+    master.dies(false);
+    await until(() => third.field('group_waiting')?.includes('Check masterauth.'));
+    for (const each of [second, third]) await each.ask('AUTH new', 'CONFIG SET masterauth new');
+    await third.shows('group_in_service', '1');
   });
 
   it("keeps a copy of another member's files out of the group", async () => {

@@ -348,7 +348,7 @@ export class Election implements ShutdownGroup {
     if (report.isMaster || this.port.route !== undefined) return undefined;
     const cause =
       report.seat === 0 ? roster.whySeatless(member.group.seat) : explainElection(report, heard);
-    return [cause, ...roster.problems(report)].join(' ');
+    return [cause, ...roster.problems(report), this.parts.link.syncError ?? []].flat().join(' ');
   }
 
   /** Logs each problem when it appears. A group that is starting gets the timeout first. */

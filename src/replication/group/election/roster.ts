@@ -97,8 +97,9 @@ export class Roster {
   whySeatless(saved: number): string {
     const [place, other] = this.ownPlaces;
     const nameAt = (at: number) => this.servers[at - 1]!.name;
+    const bind = this.parts.config.textOf('bind');
     if (place === undefined)
-      return 'None of the addresses in synchronous-members leads to this server.';
+      return `None of the addresses in synchronous-members leads to this server, which has 'bind ${bind}'.`;
     if (other !== undefined)
       return `${nameAt(place)} and ${nameAt(other)} in synchronous-members both lead to this server.`;
     return (

@@ -19,7 +19,7 @@ const UNREADABLE = 'its report is from a release that this one cannot work with'
 const CAUSES: readonly (readonly [RegExp, string])[] = [
   [
     /^-WRONGPASS/,
-    'it refuses the password. All members need the same requirepass, or a masterauth',
+    "it refuses the password, which is this server's masterauth if it has one, and else its requirepass",
   ],
   [/^-NOAUTH/, 'it wants a password. Give this server the same requirepass, or a masterauth'],
   [/^-ERR AUTH/, 'it has no password, unlike this server'],

@@ -83,12 +83,7 @@ function stateOf(rules: TermRules, seat: Seat<Link>): string {
 export function explainElection(own: MemberReport, heard: readonly MemberReport[]): string {
   const all = [own, ...heard].sort((a, b) => a.seat - b.seat);
   const owners = all.filter((member) => member.mode === 'elects' && hasOwnKeys(member, all));
-  if (owners.length > 0) {
-    const seats = owners.map(
-      ({ seat }) => `Seat ${seat} has keys that another server's data would replace.`,
-    );
-    return `${seats.join(' ')} Only one server may bring data. Restart the others with an empty dir. \`respd restore --merge\` can then add the keys of their files.`;
-  }
+  if (owners.length > 0) return explainOwnKeys(owners, all);
   const single = heard.find(({ mode, seat }) => mode === 'single' && seat === own.follows);
   if (single !== undefined)
     return `Seat ${single.seat} is no member yet, and this server replicates it. Set synchronous-members there too.`;
@@ -111,4 +106,13 @@ function conditionOf(member: MemberReport, own: MemberReport): string {
   if (member !== own && !hears.includes(own.seat)) return 'does not hear this server';
   if (!isFree && follows !== 0) return `follows seat ${follows}`;
   return promise === 0 ? 'is new' : isIntact ? 'is intact' : 'is not intact';
+}
+
+/** The cure must never empty a member that has the group's data. */
+function explainOwnKeys(owners: readonly MemberReport[], all: readonly MemberReport[]): string {
+  const seats = owners.map(({ seat }) => `seat ${seat}`).join(' and ');
+  const merge = '`respd restore --merge` can then add the keys of those files.';
+  if (all.every((member) => owners.includes(member) || !(member.hasKeys || member.promise > 0)))
+    return `There are different keys on ${seats}, but only one server may bring data. Choose it, and restart each other one after moving its files out of its dir. ${merge}`;
+  return `There are keys from outside the group on ${seats}, which a sync would replace. Move the files of only ${seats} out of its dir, and restart it. ${merge}`;
 }
