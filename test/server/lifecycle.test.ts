@@ -57,6 +57,7 @@ beforeEach(() => {
       forget: () => {},
       report: () => {},
     }),
+    group: () => undefined,
     timeoutMs: () => 10_000,
     data: {
       get work() {

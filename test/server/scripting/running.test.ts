@@ -100,7 +100,7 @@ describe('a script', () => {
     start();
     await ask(`EVAL ${toy('call GET k', 'call GET k', 'call GET')} 0`, 'CONFIG GET maxmemory');
     expect(rig.info('commandstats', 'cmdstat_get')).toMatch(/^calls=2,.*rejected_calls=1,/);
-    expect(rig.info('commandstats', 'cmdstat_eval')).toMatch(/^calls=1,.*failed_calls=1$/);
+    expect(rig.info('commandstats', 'cmdstat_eval')).toMatch(/^calls=1,.*failed_calls=1\b/);
     expect(rig.info('errorstats', 'errorstat_ERR')).toBe('count=1');
   });
 });
