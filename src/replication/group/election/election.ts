@@ -39,14 +39,19 @@ export class Election implements ShutdownGroup {
   private restUntilMs = 0;
   /** When each of these last held. A timeout runs from then. */
   private readonly lastMs = {
+    /** It did not answer BUSY. */
     notBusy: 0,
+    /** It was no candidate, or was fetching. */
     progressed: 0,
+    /** The member that it follows has seen its link. */
     linked: 0,
+    /** Any member has answered. */
     heard: 0,
+    /** A member that follows it has answered, or it had no term. */
     followed: 0,
     hadMaster: 0,
   };
-  /** The server and term of the last action to follow. */
+  /** The run ID of the server that the last action has followed. */
   private joinedAs = '';
   private isStarting = true;
   private isScheduled = false;
