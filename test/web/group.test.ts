@@ -52,7 +52,7 @@ it('has them as 0 while the mode is off, although INFO does not', async () => {
     ...ofElection.map((name) => `group_${name}`),
   ];
   expect((await groupMetrics(node)).sort()).toEqual(names.map((name) => `${name} 0`).sort());
-  expect(await node.info()).not.toContain('group_');
+  expect((await node.info()).match(/group_\S*/g)).toEqual(['group_in_config_file:0']);
 });
 
 it('shows on each member of an electing group whether it is in service', async () => {

@@ -31,7 +31,8 @@ def connect(target):
     if target["tls"]:
         login["ssl"] = True
     addresses = [(each["host"], each["port"]) for each in target["sentinels"]]
-    sentinel = Sentinel(addresses, sentinel_kwargs={**login, **for_sentinels}, **login, **for_master)
+    sentinel_kwargs = {**login, **for_sentinels}
+    sentinel = Sentinel(addresses, sentinel_kwargs=sentinel_kwargs, **login, **for_master)
     return sentinel.master_for(target["name"])
 
 

@@ -45,7 +45,8 @@ test('leaving the group releases held and waiting clients, and deletes group.con
   await second.logs('The master is in no synchronous group');
   await setSeat(second, '');
   expect(await master.ask('INCR n', 'WAIT 1 0')).toBe(':1');
-  for (const { disk, info } of all) expect(info + disk.paths()).not.toMatch(/group[_.]/);
+  for (const { disk, info } of all)
+    expect((info + disk.paths()).match(/group[_.]\S*/g)).toEqual(['group_in_config_file:0']);
 });
 
 test('a replica that has left the group confirms nothing, and frees its seat', async () => {

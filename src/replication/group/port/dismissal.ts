@@ -1,9 +1,8 @@
 /** Closes the clients of a member that stops being the master, as a Sentinel would, so that they look for the next. */
 import { ClientFlag, ClientGate } from '../../../server/api/client.js';
-import { SWITCH_CHANNEL } from '../../../server/api/replication/replication.js';
+import { REPLICA_CHANNEL, SWITCH_CHANNEL } from '../../../server/api/replication/replication.js';
 import type { Client } from '../../../server/clients/client.js';
 import type { ElectionParts } from '../parts.js';
-import { REPLICA_CHANNEL } from './sentinel-face.js';
 
 /** Each gets the replies that it is due first. A blocked one gets none, so its library repeats the command. */
 export function dismissClients(parts: ElectionParts): void {

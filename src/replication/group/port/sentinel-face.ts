@@ -6,16 +6,17 @@ import { describeSubcommands } from '../../../commands/usage.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import type { CommandSpec } from '../../../server/api/command.js';
-import { type MasterAddress, SWITCH_CHANNEL } from '../../../server/api/replication/replication.js';
+import {
+  type MasterAddress,
+  REPLICA_CHANNEL,
+  SWITCH_CHANNEL,
+} from '../../../server/api/replication/replication.js';
 import { LEADERLESS } from '../../replica/role.js';
 import { dialMember } from '../election/member-dial.js';
 import type { Roster } from '../election/roster.js';
 import type { ElectionParts } from '../parts.js';
 import type { MemberReport } from '../state/member-report.js';
 import type { Route } from './group-port.js';
-
-/** A Sentinel announces each replica of a new master here. node-redis listens to this, and not to the switch. */
-export const REPLICA_CHANNEL = '+slave';
 
 const NO_SUCH_MASTER = new ReplyError('ERR No such master with that name');
 const NO_MASTER_NOW = new ReplyError(LEADERLESS);

@@ -14,6 +14,8 @@ export const HELLO_CHANNEL = '__sentinel__:hello';
 export const OWN_SENTINEL_PREFIX = 'sentinel-respd-';
 /** Sentinels, and the members of a group that elects, announce a new master on this channel. */
 export const SWITCH_CHANNEL = '+switch-master';
+/** They announce each of its replicas here. node-redis listens to this, and not to the switch. */
+export const REPLICA_CHANNEL = '+slave';
 
 /**
  * A position in a replication history. RDB files store one, so that a partial resync can follow a
