@@ -72,7 +72,7 @@ export interface ShutdownReplicas {
 export interface ShutdownGroup {
   readonly timeoutMs: number;
   readonly hasLeft: boolean;
-  check(): void;
+  checkSoon(): void;
 }
 
 export interface LifecycleParts {
@@ -265,7 +265,7 @@ export class ServerLifecycle implements Lifecycle {
     const { log, pauses, replicas, timeoutMs } = this.parts;
     const group = this.parts.group();
     if (group !== undefined) {
-      group.check();
+      group.checkSoon();
       return group.hasLeft ? undefined : this.wait(group.timeoutMs, () => group.hasLeft);
     }
     if (replicas().areInSync || timeoutMs() === 0) return undefined;

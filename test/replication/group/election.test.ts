@@ -130,7 +130,8 @@ describe('a planned stop', () => {
     const ms = await time(async () => {
       while (writers.some(({ isClosed }) => !isClosed)) await write();
     });
-    expect(ms).toBeLessThan(100);
+    // It does not wait for a tick of the election.
+    expect(ms).toBeLessThan(20);
     const replies = writers.flatMap((writer) => writer.replies);
     expect(replies.filter((reply) => !reply.startsWith(':'))).toEqual([]);
     expect(await second.askOn(GROUP_PORT, 'GET n')).toBe(`"${replies.length}"`);
