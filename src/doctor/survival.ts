@@ -4,6 +4,7 @@
  */
 import { parseAddress } from '../cluster/nodes-table.js';
 import { isLocal } from '../server/clients/access-advice.js';
+import { differingUsers } from './differences.js';
 import { listOf, weaknessesOf } from './election-views.js';
 import { inOneGroup, isElecting, isMember, mistakeOf, type Seat, seatsOf } from './group-views.js';
 import type { Reading } from './reading.js';
@@ -76,9 +77,12 @@ function losses(master: Reading, all: readonly Reading[]): Fault[] {
   const doubts = isElecting(master)
     ? weaknessesOf(master, all).map(({ listed, state }) => `seat ${listed.seat} ${state}`)
     : seats.flatMap((seat) => stateDoubt(seat) ?? []);
-  for (const node of all)
-    if (inOneGroup(node, master) && node.text('group_login_refused') === '1')
-      doubts.push(`seat ${node.text('group_seat')} has an outdated password`);
+  for (const node of all.filter((one) => inOneGroup(one, master))) {
+    const seat = `seat ${node.text('group_seat')}`;
+    if (node.text('group_login_refused') === '1') doubts.push(`${seat} has an outdated password`);
+    if (node.has('ACL LIST') && differingUsers(node, [master, node]))
+      doubts.push(`${seat} has other users`);
+  }
   if (doubts.length > 0 || !sharesHost(master, all)) return [{ name, doubts }];
   return [
     { name: 'one lost member', doubts: [] },

@@ -139,6 +139,13 @@ test.each([
   await expectCured(rig);
 });
 
+test('a successor that lacks a user would lock an application out', async () => {
+  const rig = await elected();
+  for (const one of [rig.master, rig.second]) await one.ask('ACL SETUSER app on');
+  const { survival } = await findings(rig, rig.all, 'users-differ');
+  expect(survival).toContain('may not survive one lost machine (seat 3 has other users)');
+});
+
 test('a password is added while the group serves', async () => {
   const rig = await elected({ 'protected-mode': false });
   const { cure } = examine(await read(rig)).findings.find(({ id }) => id === 'no-password')!;

@@ -2,7 +2,6 @@
 
 import { parseAddress } from '../../cluster/nodes-table.js';
 import { isLocal, OPEN_ACCESS, publicAddresses } from '../../server/clients/access-advice.js';
-import type { Reply } from '../../server/network/link.js';
 import {
   type Check,
   DAY_SECONDS,
@@ -12,8 +11,9 @@ import {
   KEEP_SETTING,
   warningIf,
 } from '../check.js';
-import { inOneGroup, isElecting, isMember } from '../group-views.js';
-import { fieldsOf, itemsOf, type Reading, Unread } from '../reading.js';
+import { differingLibraries, differingUsers } from '../differences.js';
+import { isElecting, isMember } from '../group-views.js';
+import { fieldsOf, type Reading, Unread } from '../reading.js';
 
 const EXPIRY_SECONDS = 14 * DAY_SECONDS;
 /** A short-lived certificate is usually renewed before this share of its life is left. */
@@ -23,9 +23,6 @@ const CERTIFICATE_FILES: Record<string, string> = {
   client: 'tls-client-cert-file',
   ca: 'tls-ca-cert-file',
 };
-const SHOWN_NAMES = 8;
-/** The rules that some servers list and others imply. */
-const IMPLIED_RULE = /^((skip-)?sanitize-payload|resetchannels|alldbs)$/;
 
 export const ACCESS: readonly Check[] = [
   {
@@ -114,22 +111,7 @@ export const ACCESS: readonly Check[] = [
     id: 'users-differ',
     on: 'server',
     *find(node, all) {
-      const history = node.text('master_replid');
-      const peers = all.filter(
-        (other) =>
-          node.isInCluster || other.text('master_replid') === history || inOneGroup(node, other),
-      );
-      // Each version prints the same permissions in its own way.
-      const versionOf = (one: Reading) =>
-        `${one.isRespd} ${one.text('valkey_version') ?? one.text('redis_version')}`;
-      const isMixed = peers.some((other) => versionOf(other) !== versionOf(node));
-      const difference = compare(node, peers, 'ACL LIST', (line) => {
-        const [, name = '', ...rules] = String(line).split(' ');
-        const kept = rules.filter((rule) =>
-          isMixed ? /^(on|off|nopass|#.*)$/.test(rule) : !IMPLIED_RULE.test(rule),
-        );
-        return [name, kept.sort().join(' ')];
-      });
+      const difference = differingUsers(node, all);
       if (difference === undefined) return;
       const message = `These users are different on ${difference.other}: ${difference.names}.`;
       const cure =
@@ -141,10 +123,7 @@ export const ACCESS: readonly Check[] = [
     id: 'functions-differ',
     on: 'master',
     *find(node, all) {
-      const difference = compare(node, all, 'FUNCTION LIST', (library) => {
-        const { library_code: code = '', library_name: name = '' } = fieldsOf(library);
-        return [name, code.trim()];
-      });
+      const difference = differingLibraries(node, all);
       if (difference === undefined) return;
       const message = `These function libraries are different on ${difference.other}: ${difference.names}.`;
       const cure =
@@ -222,23 +201,4 @@ function secondsLeft(node: Reading): [role: string, seconds: number][] {
   if (node.text('listener2') || (node.has('CONFIG GET') && Number(node.config('tls-port')) > 0))
     throw new Unread('the server shows its certificate only on its TLS port');
   return [];
-}
-
-/** Compares a list of named things with that of the first peer that has given it. */
-function compare(
-  node: Reading,
-  peers: readonly Reading[],
-  request: string,
-  entryOf: (item: Reply) => [name: string, content: string],
-): { other: string; names: string } | undefined {
-  if (node.reply(request) === null) return undefined;
-  const other = peers.find((peer) => peer.has(request))!;
-  const listOf = (one: Reading) => new Map(itemsOf(one.reply(request)).map(entryOf));
-  const [own, others] = [listOf(node), listOf(other)];
-  const names = [...new Set([...own.keys(), ...others.keys()])].filter(
-    (name) => own.get(name) !== others.get(name),
-  );
-  if (names.length === 0) return undefined;
-  const more = names.length > SHOWN_NAMES ? ` and ${names.length - SHOWN_NAMES} more` : '';
-  return { other: other.address, names: names.slice(0, SHOWN_NAMES).join(', ') + more };
 }
