@@ -242,6 +242,26 @@ describe('a conversion', () => {
     await master.shows('group_in_service', '1');
     expect(master.field('group_name')).toBe('orders');
   });
+
+  it('passes its name on to a new machine', async () => {
+    const { all, third } = await group(3);
+    for (const each of all) await each.ask(ENLIST);
+    await third.restart(() => {
+      third.wipe();
+      Object.assign(third.directives, MEMBERS, { 'synchronous-group': '' });
+    });
+    await third.shows('group_in_service', '1');
+    await third.restart();
+    await third.shows('group_in_service', '1');
+    expect([third.field('group_name'), third.text('k')]).toEqual(['orders', 'v']);
+  });
+
+  it('is refused for a seat that contradicts the list', async () => {
+    const { master } = await machines([{}, MEMBERS, MEMBERS]);
+    expect(await master.ask(`${ENLIST} synchronous-group "mymaster 2 3"`)).toContain(
+      'is at place 1 of synchronous-members, but synchronous-group gives it the seat 2',
+    );
+  });
 });
 
 describe('a mistake', () => {
@@ -288,6 +308,19 @@ describe('a mistake', () => {
     await until(() => third.field('group_waiting')?.includes('Check masterauth.'));
     for (const each of [second, third]) await each.ask('AUTH new', 'CONFIG SET masterauth new');
     await third.shows('group_in_service', '1');
+  });
+
+  it("keeps a copy of another member's configuration out of that member's seat", async () => {
+    const { master, second, third } = await elected();
+    second.dies(false);
+    await third.restart(() => {
+      third.wipe();
+      Object.assign(third.directives, { 'synchronous-group': 'mymaster 2 3' });
+    });
+    await third.logs('but synchronous-group gives it the seat 2.');
+    second.start();
+    await second.shows('group_in_service', '1');
+    expect(await master.ask('SET k w')).toBe('+OK');
   });
 
   it("keeps a copy of another member's files out of the group", async () => {

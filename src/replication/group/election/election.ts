@@ -135,25 +135,25 @@ export class Election implements ShutdownGroup {
     return this.parts.config.values['synchronous-group'] !== null;
   }
 
-  /** Whether the list contradicts group.conf. A member that has a role keeps it, since a name may be outdated. */
+  /** Whether the list contradicts its seat. A member that has a role keeps it, since a name may be outdated. */
   private get isMisplaced(): boolean {
     const places = this.roster.ownPlaces;
-    if (this.isSeatGiven || this.parts.config.values.replicaof !== NO_MASTER) return false;
+    if (this.parts.config.values.replicaof !== NO_MASTER) return false;
     return places.length > 0 && !places.includes(this.member.group.seat);
   }
 
-  /** The first promise puts the seat into group.conf. Until then, it follows the list. */
+  /** The first promise puts the seat and the name into group.conf. Until then, they follow the list and its members. */
   private findSeat(): void {
     const { member } = this;
     const [place = 0, other] = this.roster.ownPlaces;
     const seat = other === undefined ? place : 0;
-    if (this.isSeatGiven || !member.own.isBlank || seat === member.group.seat) return;
+    const name = this.roster.groupName ?? member.group.name;
+    if (this.isSeatGiven || !member.own.isBlank) return;
+    if (seat === member.group.seat && name === member.group.name) return;
     if (member.group.seat !== 0) this.act('idle');
-    member.group = { ...member.group, seat };
+    member.group = { ...member.group, name, seat };
     if (seat === 0) return;
-    this.parts.log.notice(
-      `This server has seat ${seat} in the synchronous group ${member.group.name}.`,
-    );
+    this.parts.log.notice(`This server has seat ${seat} in the synchronous group ${name}.`);
   }
 
   // ---- the rules

@@ -42,7 +42,8 @@ function examine(
   const places = roster.ownPlaces;
   const seat = given || (places.length === 1 ? places[0]! : 0);
   const own = { ...plainReport(parts, undefined), name, seat };
-  if (seat === 0) return [roster.whySeatless(0), ...roster.problems(own)].join(' ');
+  if (seat === 0 || (places.length > 0 && !places.includes(seat)))
+    return [roster.whySeatless(seat), ...roster.problems(own)].join(' ');
   if (!own.isMaster || !own.hasKeys) return seat;
   // The first term needs all three, and its first reply needs a copy of the data.
   const heard = roster.heard(own);

@@ -61,6 +61,14 @@ export class Roster {
     return this.servers.flatMap(({ isSelf }, at) => (isSelf ? [at + 1] : []));
   }
 
+  /** The name of the group whose members have the same list, unless they disagree. */
+  get groupName(): string | undefined {
+    const reports = this.servers.flatMap(({ report }) => report ?? []);
+    const members = reports.filter(({ list, promise }) => promise > 0 && list === this.checksum);
+    const names = new Set(members.map(({ name }) => name));
+    return names.size === 1 ? [...names][0] : undefined;
+  }
+
   /** The reports of the other members. A server that is no member yet gets the seat of its place. */
   heard(own: Identity): MemberReport[] {
     return this.servers.flatMap((server, at) => {
@@ -80,7 +88,7 @@ export class Roster {
     if (mode === 'single') return undefined;
     if (name !== own.name) return `it is in the group ${name}, not ${own.name}`;
     if (idsDiffer(id, own.id)) return `it is in another group, whose ID is ${id}, not ${own.id}`;
-    if (seat === 0) return 'it has not found its own address in its synchronous-members';
+    if (seat === 0) return 'it has not found its own address in its synchronous-members yet';
     if (seat === place) return undefined;
     return `it has the seat ${seat}, but is at place ${place} of this list. All lists need the same order`;
   }
@@ -93,8 +101,8 @@ export class Roster {
     });
   }
 
-  /** Why the list gives this server no seat. @param saved the seat in group.conf, or 0 */
-  whySeatless(saved: number): string {
+  /** Why the list gives this server no seat. @param seat that of `synchronous-group` or group.conf, or 0 */
+  whySeatless(seat: number): string {
     const [place, other] = this.ownPlaces;
     const nameAt = (at: number) => this.servers[at - 1]!.name;
     const bind = this.parts.config.textOf('bind');
@@ -102,8 +110,11 @@ export class Roster {
       return `None of the addresses in synchronous-members leads to this server, which has 'bind ${bind}'.`;
     if (other !== undefined)
       return `${nameAt(place)} and ${nameAt(other)} in synchronous-members both lead to this server.`;
+    const conflict = `This server is at place ${place} of synchronous-members, but`;
+    if (this.parts.config.values['synchronous-group'] !== null)
+      return `${conflict} synchronous-group gives it the seat ${seat}. Restore the list's order, or if this is a copy of another member's configuration, remove synchronous-group.`;
     return (
-      `This server is at place ${place} of synchronous-members, but its group.conf has the seat ${saved}. ` +
+      `${conflict} its group.conf has the seat ${seat}. ` +
       "Restore the list's order, or if these files are a copy of another member's, start with an empty dir."
     );
   }
