@@ -18,7 +18,7 @@ export interface Listed {
 /** Why a member could not help to replace the master. */
 export interface Weakness {
   readonly listed: Listed;
-  readonly kind: 'missing' | 'outside' | 'stuck' | 'behind' | 'deaf';
+  readonly kind: 'missing' | 'single' | 'outside' | 'stuck' | 'behind' | 'deaf';
   /** A predicate, such as `is syncing`. */
   readonly state: string;
   readonly cause: string | undefined;
@@ -80,8 +80,8 @@ function weaknessOf(listed: Listed, witness: Reading, own?: Reading): Weakness |
   const waiting = own?.text('group_waiting');
   if (problem !== undefined)
     return weak('missing', 'is missing', waiting ? `${problem}. It says: ${waiting}` : problem);
-  if (role === 'outside' || (own && !isElecting(own)))
-    return weak('outside', 'has no synchronous-members');
+  if (role === 'outside') return weak('single', 'is no member, and may take writes of its own');
+  if (own && !isElecting(own)) return weak('outside', 'has no synchronous-members');
   if (condition === 'stuck') return weak('stuck', 'is stuck');
   if (condition === 'loading' || condition === 'stopping') return weak('behind', `is ${condition}`);
   const state = seatsOf(witness).find((each) => each.seat === seat)?.state;

@@ -105,16 +105,20 @@ describe.skipIf(lacks(LOOPBACK))('the guide to groups that elect', () => {
   ])('converts a group under Sentinel, %s', async (_, order) => {
     const hosts = await deployGroup(opened);
     const writer = await writeTo(hosts[0], hosts[0].port);
-    for (const host of hosts) await host.sentinel.kill();
     for (const at of order) {
       await convert(hosts[at]);
       await writer.progress();
     }
+    for (const host of hosts) await host.sentinel.kill();
     await writer.expectAllKept();
     const count = await hosts[0].send('SCARD numbers');
     await restartEach(hosts);
-    expect(await hosts[2].field('group_name')).toBe('orders');
-    expect(await sendToGroup(hosts[2], 'SCARD numbers')).toBe(count);
+    await hosts[2].destroy();
+    const fresh = new Host(opened, 3, hosts[2].port);
+    await fresh.follow('join');
+    await inService([fresh]);
+    expect(await fresh.field('group_name')).toBe('orders');
+    expect(await sendToGroup(fresh, 'SCARD numbers')).toBe(count);
   });
 
   test('replaces the master by a machine with another address', async () => {
@@ -157,6 +161,19 @@ describe.skipIf(lacks(LOOPBACK))('the guide to groups that elect', () => {
     await restartEach([survivor, ...fresh]);
     await writer.expectAllKept();
     expect(await sendToGroup(fresh[0], 'SCARD old')).toBe(count);
+  });
+
+  test('dissolves a group, whose other members then never serve by themselves', async () => {
+    const [master, ...others] = await formGroup();
+    await sendToGroup(master, 'SET a kept');
+    for (const host of others) await host.follow('retire');
+    expect(await master.follow('leave')).toBe('OK\nOK\n');
+    for (const host of others) await host.run('systemctl start respd');
+    for (const host of others) {
+      await expect.poll(() => host.field('master_link_status'), POLL).toBe('up');
+      expect(await host.field('master_host')).toBe(master.ip);
+    }
+    expect(await sendToGroup(master, 'GET a')).toBe('kept');
   });
 
   test("keeps a replica outside the group on the group's port through a failover", async () => {

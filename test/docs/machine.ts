@@ -45,7 +45,7 @@ export class Machine {
     this.program(
       'systemctl',
       `set -e
-       case $1 in enable|disable) exit ;; esac
+       case $* in 'disable --now respd') set stop ;; enable*|disable*) exit ;; esac
        if [ "$1" != start ] && [ -e '${root}/pid' ]; then
          kill $(cat '${root}/pid')
          while [ -e '${root}/pid' ]; do sleep 0.05; done

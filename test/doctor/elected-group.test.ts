@@ -179,6 +179,22 @@ test('a survivor that has left, which a restart would forget', async () => {
   expect(message).toContain('would start again as a member');
 });
 
+test('two members that return after the third has left', async () => {
+  const rig = await elected();
+  const { master, second, third } = rig;
+  for (const one of [second, third]) one.dies(false);
+  await rig.pass(0.5);
+  expect(await master.ask('CONFIG SET synchronous-members ""')).toBe('+OK');
+  for (const one of [second, third]) one.start();
+  await second.shows('group_in_service', '1');
+  await third.shows('group_in_service', '1');
+  const { cure, message } = await findings(rig, [second, third], 'group-at-risk');
+  expect(message).toContain('Seat 1 (10.0.0.1:6379) is no member, and may take writes of its own');
+  expect(cure).toContain('move its data aside');
+  await master.restart(() => master.wipe());
+  await expectCured(rig);
+});
+
 test('a new group with a server that is not in its own list', async () => {
   const rig = await machines([
     MEMBERS,
@@ -194,6 +210,8 @@ test('a new group with a server that is not in its own list', async () => {
 
 test('a single server that is being converted', async () => {
   const rig = await machines([{ save: '60 1' }, MEMBERS, MEMBERS]);
+  await rig.second.logs('Following seat 1');
+  expect(await findings(rig, [rig.second], 'group-down')).toMatchObject({ severity: 'warning' });
   for (const one of [rig.second, rig.third]) await one.shows('master_link_status', 'up');
   const { cure, node, severity } = await findings(rig, rig.all, 'group-down');
   expect([node, severity]).toEqual(['10.0.0.1:6379', 'warning']);

@@ -15,7 +15,8 @@ import type { AofEnd } from './restore-options.js';
 export const RESTORE_FLUSH = ['FlushAll', 'aSync'] as const;
 
 const FLUSHES_SHOWN = 10;
-const LOST_HISTORY = 'A rewrite removes the history before it. Use an older copy or a backup.';
+const LOST_HISTORY =
+  'A rewrite or a full sync removes the history before it. Try the AOF of a replica or another member, an older copy, or a backup.';
 
 interface Flush {
   readonly command: string;

@@ -25,7 +25,8 @@ export const GROUP_ELECTION: readonly Check[] = [
         ]);
       if (witnessOf(node, all)) return;
       const single = listOf(node).find(({ report }) => report['role'] === 'outside');
-      if (single && node.text('master_link_status') === 'up')
+      const { follows } = listOf(node)[node.number('group_seat') - 1]!.report;
+      if (single && Number(follows) === single.seat)
         return yield found(
           'warning',
           [
@@ -87,6 +88,8 @@ function enlist(node: Reading): string {
 function cureOf(kind: Weakness['kind'], node: Reading): string {
   return {
     missing: `${START} ${REPLACE}`,
+    single:
+      'If that server was meant to continue alone, stop both members, and move their data aside. Otherwise stop that server, move its data aside, and start it with the same synchronous-members. `respd restore --merge` can add the keys that you have moved.',
     outside: `Send that server ${enlist(node)}. ${KEEP_SETTING}`,
     stuck: STUCK,
     behind:
