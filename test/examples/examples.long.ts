@@ -96,7 +96,9 @@ function testManual(): void {
 test('each example is tested here, and is in the index', () => {
   const names = EXAMPLES.map(({ name }) => name);
   const entries = readdirSync(join(ROOT, 'examples'), { withFileTypes: true });
-  expect(entries.filter((entry) => entry.isDirectory()).map(({ name }) => name)).toEqual(names);
+  expect(entries.filter((entry) => entry.isDirectory()).map(({ name }) => name)).toEqual(
+    names.toSorted(),
+  );
   const index = readFileSync(join(ROOT, 'examples/README.md'), 'utf8');
   expect(names.filter((name) => !index.includes(`](${name})`))).toEqual([]);
 });
