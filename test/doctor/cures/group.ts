@@ -530,6 +530,7 @@ const SETUP: Case[] = [
     },
     async follow(cure, scene) {
       await cure.send('CONFIG SET synchronous-group ""', {}, scene.nodes.slice(0, 3));
+      await cure.send('CONFIG REWRITE', {}, scene.nodes.slice(0, 3));
       scene.master = scene.nodes[3];
       scene.worker.isPaused = false;
     },
